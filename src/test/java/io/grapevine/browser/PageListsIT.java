@@ -73,8 +73,8 @@ class PageListsIT extends PageFixture {
 
     browser.open(loginLink(KEY));
 
-    // A batch that no worker can do stays in the store, where it counts as one job.
-    browser.see("Queue depth at most 2 Throughput 5 in the last hour");
+    // Each item is a job, and so is the batch that has ended.
+    browser.see("Queue depth at most 7 Throughput 6 in the last hour");
     browser.see("on average");
   }
 
@@ -94,13 +94,11 @@ class PageListsIT extends PageFixture {
 
     browser.see("4 items: 2 succeeded, 2 failed");
     browser.see("2 × the payload asks for a final failure");
-    browser.see("Item Machine Duration n word");
-    assertThat(browser.text())
-        .containsPattern(
-            "word 1 (studio|garage-pc|attic-nas) [<0-9. ]+m?s 12345678901234567890 <b>one</b> 3 ");
+    browser.see("Item n word 1 12345678901234567890 <b>one</b> 3 ");
     browser.click("Retry the failed ones");
 
-    browser.see("2 items: 2 failed");
+    await().atMost(PATIENCE).until(() -> !browser.address().endsWith(batch));
+    browser.see("4 items: 2 succeeded, 2 failed");
     browser.see("show=vine");
     JobQuery latest = JobQuery.of(new JobQuery.Scope.Batches(), null, 1);
     assertThat(peer("attic-nas").getBean(Peer.class).coordination().journal().list(latest).jobs())
@@ -109,7 +107,7 @@ class PageListsIT extends PageFixture {
         .flatExtracting(JobOptions::readers)
         .containsExactly(Client.local("alice"));
     browser.click("Batches");
-    browser.see("0 of 2 2 failed");
+    browser.see("2 of 4 2 failed");
   }
 
   @Test
@@ -122,7 +120,7 @@ class PageListsIT extends PageFixture {
     browser.click("Cancel");
 
     browser.see("Cancelled after");
-    browser.see("2 × cancelled by the client");
+    browser.see("2 × Its parent " + batch + " has ended.");
   }
 
   @Test

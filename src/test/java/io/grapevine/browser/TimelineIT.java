@@ -71,7 +71,7 @@ class TimelineIT extends PageFixture {
   }
 
   @Test
-  void batchShowsItsSharesOnItsOwnPageAndAmongAllJobs() {
+  void batchShowsItsItemsOnItsOwnPageAndAmongAllJobs() {
     browser.open(page("laptop"));
     String batch = post("batches?label=name=thumbnails", "{type: 'echo', items: [1, 2, 3]}");
     browser.see("Timeline");
@@ -81,7 +81,25 @@ class TimelineIT extends PageFixture {
 
     browser.see("3 items: 3 succeeded");
     assertThat(browser.address()).endsWith("#/batches/" + batch);
-    browser.see("Timeline delivered");
+    browser.see("Timeline succeeded");
+  }
+
+  @Test
+  void parentShowsItsFailedChildFirstAndTheChildLeadsBack() {
+    browser.open(page("laptop"));
+    String parent = post("batches", "{type: 'echo', items: [1, {failure: 'permanent'}, 3]}");
+    browser.open(page("laptop") + "#/jobs/" + parent);
+    browser.see("2 of 3 succeeded, 1 failed");
+    await().atMost(PATIENCE).until(() -> count(".row.job") == 1);
+    browser.see(" done");
+
+    browser.script("document.querySelector('.row.job').click()");
+
+    browser.see("Child of");
+    assertThat(browser.text()).doesNotContain("Retry", "Delete");
+    browser.click("…" + parent.substring(parent.length() - 8));
+    browser.click("All children");
+    await().atMost(PATIENCE).until(() -> count(".row.job") == 3);
   }
 
   @Test

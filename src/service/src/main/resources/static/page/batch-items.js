@@ -1,4 +1,4 @@
-// The items of a batch: reads their lines, and submits those that failed again.
+// The items of a batch: reads their lines, and retries those that failed.
 
 import { call, send } from './api.js';
 import { aboutKind } from './features.js';
@@ -24,26 +24,15 @@ export async function readItems(id, { failed, most = Infinity, signal }) {
   return items.slice(0, most);
 }
 
-/** The items in the response with the payload of a batch, as JSON texts. Its first line may have their common members. */
-async function inputsOf(payload) {
-  const lines = (await payload.text()).split('\n').filter(Boolean);
-  if (!payload.headers.get('Content-Type')?.includes('header=common')) {
-    return lines;
-  }
-  const [common, ...own] = lines.map(line => line.slice(1, -1).trim());
-  return own.map(members => `{${[common, members].filter(Boolean).join()}}`);
-}
-
-/** Submits the failed items as a new batch with the same options, and gives that batch. */
+/** Retries the failed items, and gives the new batch. */
 export async function retry(batch) {
-  const payload = await send('GET', `jobs/${encodeURIComponent(batch.id)}/payload`, { headers: { Accept: '*/*' } });
-  const inputs = await inputsOf(payload);
-  const failed = (await readItems(batch.id, { failed: true })).sort((one, other) => one.item - other.item);
+  const path = 'jobs/' + encodeURIComponent(batch.id);
   const ofKind = aboutKind(batch).retry;
-  if (ofKind) {
-    return ofKind(batch, { inputs, mediaType: payload.headers.get('Content-Type'), failed, options: optionsQuery(batch) });
+  if (!ofKind) {
+    return call('POST', path + '/retry');
   }
-  const items = failed.map(({ item }) => inputs[item - 1]);
-  const body = items.join('\n');
-  return call('POST', `batches?${optionsQuery(batch, 'type', 'delivery', 'policy')}`, { body, headers: { 'Content-Type': 'application/x-ndjson' } });
+  const payload = await send('GET', path + '/payload', { headers: { Accept: '*/*' } });
+  const inputs = (await payload.text()).split('\n').filter(Boolean);
+  const failed = (await readItems(batch.id, { failed: true })).sort((one, other) => one.item - other.item);
+  return ofKind(batch, { inputs, mediaType: payload.headers.get('Content-Type'), failed, options: optionsQuery(batch) });
 }

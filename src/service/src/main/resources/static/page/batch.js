@@ -6,11 +6,11 @@ import { progress } from './batches.js';
 import { downloadButton } from './content.js';
 import { h, render } from './dom.js';
 import { aboutKind, aboutType, answerText } from './features.js';
-import { count, milliseconds, peerName, plural, span } from './format.js';
+import { count, plural } from './format.js';
 import { action, age, duration, errorText, heading, isOpen, jobStatus, labels, problem } from './parts.js';
 import { link } from './router.js';
 import { recordRows, table } from './table.js';
-import { showShares } from './task-sources.js';
+import { showChildTimeline } from './task-sources.js';
 
 const PAUSE = 1000;
 const MAX_RESULTS = 200;
@@ -19,7 +19,7 @@ const MAX_EXAMPLES = 20;
 
 export async function show({ element, id, signal, may }) {
   const path = 'batches/' + encodeURIComponent(id);
-  const parts = { head: h('div'), timeline: h('section'), failures: h('section'), results: h('section') };
+  const parts = { head: h('div'), timeline: h('section', null, h('h2', null, 'Timeline')), failures: h('section'), results: h('section') };
   let batch;
 
   async function readBatch() {
@@ -56,10 +56,9 @@ export async function show({ element, id, signal, may }) {
   render(parts.head, await readBatch());
   signal.throwIfAborted();
   element.append(...Object.values(parts));
-  showShares(parts.timeline, id, () => isOpen(batch), signal);
+  showChildTimeline(parts.timeline, id, () => isOpen(batch), signal);
   follow(parts.head, () => (isOpen(batch) ? performance.now() : 0), readBatch);
-  // Items that no worker had get their lines only with the outcome.
-  follow(parts.failures, () => batch.failed && `${batch.failed} ${batch.status}`,
+  follow(parts.failures, () => batch.failed,
     async () => failures(path, await readItems(id, { failed: true, signal })));
   follow(parts.results, () => Math.min(batch.succeeded, MAX_RESULTS),
     async () => results(path, batch, await readItems(id, { failed: false, most: MAX_RESULTS, signal })));
@@ -75,7 +74,8 @@ function head(batch, button) {
     batch.waitsFor && h('p', { class: 'note plain' }, batch.waitsFor),
     progress(batch),
     h('p', null, plural(batch.items, item), grows && isOpen(batch) && ' so far', ': ',
-      Object.entries(counts).filter(([, number]) => number).map(([name, number]) => `${count(number)} ${name}`).join(', ')),
+      Object.entries(counts).filter(([, number]) => number).map(([name, number]) => `${count(number)} ${name}`).join(', '),
+      ' · ', h('a', { href: link('jobs', { parent: batch.id }) }, 'Show as jobs')),
     batch.leftOut.map(part => h('p', { class: 'note plain' }, `At least ${count(part.count)} left out, such as ${part.example}. ${part.detail}`)),
   ];
 }
@@ -92,8 +92,7 @@ function failures(path, lines) {
       // The last line of a stack trace has its cause.
       h('summary', null, h('strong', null, `${count(all.length)} × `), String(all[0].failure.detail).trim().split('\n').at(-1)),
       h('ul', null, all.slice(0, MAX_EXAMPLES).map(line =>
-        h('li', null, h('span', { class: 'quiet' }, line.url ?? `Item ${line.item}`, line.worker && ` on ${machineOf(line)}`, line.runTime && ` after ${durationOf(line)}`, ': '), errorText(String(line.failure.detail)),
-          line.result !== undefined && h('details', null, h('summary', null, 'Result'), errorText(JSON.stringify(line.result, null, 2).slice(0, 2000))))),
+        h('li', null, h('span', { class: 'quiet' }, line.url ?? `Item ${line.item}`, ': '), errorText(String(line.failure.detail)))),
       all.length > MAX_EXAMPLES && h('li', null, `and ${count(all.length - MAX_EXAMPLES)} more`)))),
     reasons.length > MAX_REASONS && h('p', { class: 'quiet' }, `The download has ${plural(reasons.length - MAX_REASONS, 'more reason')}.`),
   ];
@@ -105,19 +104,9 @@ function results(path, batch, lines) {
     section('Results', () => getBlob(path + '/results'), 'results.ndjson'),
     lines.length === MAX_RESULTS && h('p', { class: 'quiet' }, `These are the first ${MAX_RESULTS}. The download has all.`),
     h('div', { class: 'result items', tabindex: 0, role: 'group', 'aria-label': 'Results' },
-      table(recordRows(records).map((cells, place) => [...(place ? origin(lines[place - 1]) : ['Item', 'Machine', 'Duration']), ...cells]), text => h('span', { title: text }, text))),
+      table(recordRows(records).map((cells, place) => [place ? String(lines[place - 1].item) : 'Item', ...cells]), text => h('span', { title: text }, text))),
   ];
 }
-
-const machineOf = line => peerName(line.workerName, line.worker);
-
-/** A worker may send any text as the run time, or none. */
-function durationOf({ runTime }) {
-  const time = milliseconds(String(runTime));
-  return !runTime ? '' : time < 1 ? '< 1 ms' : span(time);
-}
-
-const origin = line => [String(line.item), machineOf(line), durationOf(line)];
 
 function columns(type, { result, mediaType, base64 }) {
   if (mediaType) {

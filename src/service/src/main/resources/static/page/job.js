@@ -2,6 +2,7 @@
 
 import { call, follow, get } from './api.js';
 import { showAttempts } from './attempts.js';
+import { showChildren } from './children.js';
 import { preview, readStored } from './content.js';
 import { announce, h, render } from './dom.js';
 import { clock, milliseconds, span, words } from './format.js';
@@ -27,7 +28,7 @@ export async function show({ element, id, signal, may }) {
   const path = 'jobs/' + encodeURIComponent(id);
   const events = [];
   const [top, attempts, story] = [h('div'), h('div'), h('div')];
-  const [input, result, related] = [0, 1, 2].map(() => h('section', { hidden: true }));
+  const [input, result, related, children] = [0, 1, 2, 3].map(() => h('section', { hidden: true }));
   const options = h('section', { class: 'options' });
   const drawAttempts = showAttempts(attempts, path, signal);
   const stream = new TaskStream(signal, { isOneJob: true });
@@ -35,7 +36,8 @@ export async function show({ element, id, signal, may }) {
     h('details', null, h('summary', null, 'The six steps of the protocol'), story));
   let job = null;
   let payload;
-  element.append(top, attempts, h('div', { class: 'columns' }, input, result), related, timeline, options);
+  let drawChildren;
+  element.append(top, children, attempts, h('div', { class: 'columns' }, input, result), related, timeline, options);
 
   const draw = () => {
     render(top,
@@ -61,7 +63,9 @@ export async function show({ element, id, signal, may }) {
     job = next;
     refreshRelated();
     draw();
+    drawChildren ??= job.children && showChildren(children, job, signal);
     await Promise.all([
+      job.children && drawChildren(job),
       job.result && fillOnce(result, 'Result', readResult),
       // A job that takes the result of another one has no input before that is there.
       !job.outcomeOnly && (!job.payloadFrom || job.attempts.length > 0) && fillOnce(input, 'Input', readInput),
@@ -120,7 +124,7 @@ export async function show({ element, id, signal, may }) {
 
 const KINDS = ['SUBMITTED', 'RELEASED', 'DEFERRED', 'RESUMED', 'OFFER_ANNOUNCED', 'BID_RECEIVED', 'BID_REFUSED', 'AWARDED',
   'ATTEMPT_STARTED', 'PAYLOAD_SENT', 'PROGRESS_REPORTED', 'CONTACT_CHANGED', 'ATTEMPT_ENDED', 'FAILED_OVER', 'RESULT_ACKNOWLEDGED',
-  'OUTCOME_BROADCAST', 'CONCLUDED'];
+  'FANNED_OUT', 'OUTCOME_BROADCAST', 'CONCLUDED'];
 
 function buttons(job, path, changed) {
   const button = (text, style, act) => action(text, act, { class: style, 'data-key': text });
@@ -131,8 +135,8 @@ function buttons(job, path, changed) {
     dueAt(job) && button(job.retrying ? 'Retry now' : 'Run now', 'button', () => call('POST', path + '/run').then(changed)),
     h('a', { class: 'button quiet', href: link('new', { from: job.id }) }, 'Edit a copy'),
     isOpen(job) && button('Cancel', 'button quiet danger', () => call('POST', path + '/cancel').then(changed)),
-    !isOpen(job) && button('Delete', 'button quiet danger', async () => {
-      if (confirm('Delete this job with its payload, result and log?')) {
+    !isOpen(job) && !job.parent && button('Delete', 'button quiet danger', async () => {
+      if (confirm(`Delete this job with its ${job.children ? 'children, ' : ''}payload, result and log?`)) {
         await call('DELETE', path);
         location.replace(link('jobs'));
       }
@@ -184,6 +188,7 @@ function summary(job) {
     h('p', { class: 'summary' }, jobStatus(job), due && [' ', age(due)],
       job.finishedAt && [' after ', duration(job.submittedAt, job.finishedAt), ', ', age(job.finishedAt)],
       !job.outcomeOnly && [waited && [' · waited ', waited], worked && [' · worked ', worked]],
+      job.parent && [' · Child of ', jobLink(job.parent)],
       job.retryOf && [' · Retry of ', jobLink(job.retryOf)],
       job.retriedBy && [' · Retried by ', jobLink(job.retriedBy)],
       labels(job.labels)),

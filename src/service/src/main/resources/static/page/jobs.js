@@ -22,7 +22,7 @@ const COUNTS_PAUSE = 3000;
 const STATUS_CHOICES = [[WAITING, 'Waiting for a worker'], [DEAD, 'Dead'], ...STATUSES.map(name => [name, STATUS_TEXT[name]])];
 
 /** The filters that only links set. */
-const REMOVABLE = [['label', 'Label'], ['submitter', 'Client'], ['concurrencyKey', 'Concurrency key'], ['error', 'Error'], ['after', 'After']];
+const REMOVABLE = [['label', 'Label'], ['submitter', 'Client'], ['concurrencyKey', 'Concurrency key'], ['error', 'Error'], ['after', 'After'], ['parent', 'Parent']];
 
 /** The links above the list. The peer does not count the retrying jobs, which are among the waiting and the scheduled ones. */
 const STATES = [[null, 'All', {}], ...COUNTS.toSpliced(-1, 0, [null, 'Retrying', { retrying: 'true' }])];
@@ -47,6 +47,7 @@ export function jobRow(job) {
     h('span', { class: 'where' }, peerName(job.workerName, job.worker), tries > 1 && h('span', { class: 'tries' }, `${tries} attempts`)),
     h('span', { class: 'notes', title: [error, ...labels].filter(Boolean).join('\n') },
       error && h('span', { class: job.status !== 'CANCELLED' && 'danger' }, error),
+      job.children && h('span', { class: 'label' }, `${count(job.children.succeeded)} of ${count(job.children.total)} children`),
       job.progress && h('span', null, progressBar(job.progress)),
       labels.map(text => h('span', { class: 'label' }, text))),
     h('span', { class: 'took' }, waited),
@@ -62,6 +63,7 @@ function matches(job, filters) {
     && (!filters.retrying || String(job.retrying) === filters.retrying)
     && (!filters.error || job.error === filters.error)
     && (!filters.after || [job.payloadFrom, ...job.after, ...job.afterAny].includes(filters.after))
+    && (!filters.parent || job.parent === filters.parent)
     && (!filters.type || job.type === filters.type)
     && (!filters.submitter || job.submitter === filters.submitter)
     && (!filters.concurrencyKey || job.concurrencyKey === filters.concurrencyKey)
@@ -113,7 +115,7 @@ function showStates({ element, parameters: { status: chosen, retried, retrying, 
   const draw = queues => render(element, STATES.map(([name, title, filter]) => h('a', {
     href: link('jobs', { ...others, type, ...filter }),
     'aria-current': filter.status === chosen && filter.retried === retried && filter.retrying === retrying && 'true',
-  }, title, name && queues && [' ', h('strong', { title: 'Each batch counts as one job, but is listed under Batches.' },
+  }, title, name && queues && [' ', h('strong', { title: 'Children are listed under their parent, and batches under Batches.' },
     count(queues.reduce((sum, queue) => sum + queue[name], 0)))])));
   const read = () => get('queues', {}, signal).then(
     ({ items, nextCursor }) => draw(!nextCursor && items.filter(queue => !type || queue.type === type)), () => {});
@@ -161,8 +163,8 @@ function showList(view) {
     selection.draw();
     const isFiltered = Object.values(filters).some(Boolean);
     render(note,
-      // The calls by filter cannot search, so they would change more jobs than the list has.
-      isDead && deadGroups(items, filters, Boolean(cursor), view.may('submit') && !query.search && changeGroup),
+      // The calls by filter cannot search, so they would change more jobs than the list has. Nor do they change children.
+      isDead && deadGroups(items, filters, Boolean(cursor), view.may('submit') && !query.search && !query.parent && changeGroup),
       isDead && cursor && h('p', { class: 'hint' },
         `The counts cover the newest ${plural(items.length, 'job')}. `, action('Include all', readAll, { class: 'link' })),
       waiting.length > 0 && h('button', { type: 'button', class: 'news', onclick: showWaiting }, `${plural(waiting.length, 'new job')}, show`),
@@ -245,6 +247,8 @@ function showList(view) {
   const searchAgain = paced(refresh, 3000, signal);
   /** New jobs are not pushed in above what someone reads. */
   const drawChanges = paced(() => (scrollY > 200 || !waiting.length ? draw() : showWaiting()), 100, signal);
+  // The stream of all jobs reports neither children nor their counts.
+  every(COUNTS_PAUSE, signal, () => (query.parent || items.slice(0, FIRST).some(job => job.children && !job.finishedAt)) && scrollY <= 200 && refresh());
   updates.addEventListener('reload', refresh, { signal });
   updates.addEventListener('job', event => {
     // Before the first answer, a change would look like the whole list.

@@ -1,4 +1,4 @@
-// Reads the jobs that a task stream shows and keeps them up to date: the recent jobs, or the shares of a batch.
+// Reads the jobs that a task stream shows and keeps them up to date: the recent jobs, or the children of one.
 
 import { get, now } from './api.js';
 import { h, render } from './dom.js';
@@ -13,8 +13,8 @@ import { TaskStream } from './task-stream.js';
 const MAX_JOBS = 10000;
 const PAGE_FIRST = 100;
 const PAGE_FURTHER = 1000;
-const MAX_BATCHES = 20;
-const BATCH_PAUSE = 2000;
+const MAX_PARENTS = 20;
+const CHILDREN_PAUSE = 2000;
 const DRAW_PAUSE = 250;
 const MINUTE = 60000;
 
@@ -34,7 +34,8 @@ class JobList {
   #isRead = false;
 
   constructor(filter, signal) {
-    this.#filter = filter;
+    // Jobs that wait for their first attempt have no bars, and a backlog of them would crowd out all others.
+    this.#filter = { ...filter, status: OUTCOMES.join() };
     this.#signal = signal;
   }
 
@@ -46,11 +47,15 @@ class JobList {
     return [...this.#jobs.values()].flatMap(one => one.bars);
   }
 
+  get parents() {
+    return [...this.#jobs.values()].flatMap(one => one.asParent ?? []);
+  }
+
   /** Keeps only what a task stream needs of a job. Answers overtake each other, so a job that is over stays so. */
-  put({ id, type, labels, status, finishedAt, attempts }) {
+  put({ id, type, labels, status, finishedAt, attempts, children }) {
     if (!this.#jobs.get(id)?.isOver) {
-      const job = { id, type, labels, finishedAt, attempts, batch: this.#filter.batch };
-      this.#jobs.set(id, { isOver: !isOpen({ status }), bars: attemptBars(job) });
+      const job = { id, type, labels, finishedAt, status, attempts, parent: this.#filter.parent };
+      this.#jobs.set(id, { isOver: !isOpen({ status }), bars: attemptBars(job), asParent: children && job });
     }
     // Sorting is too slow for each new job.
     if (this.#jobs.size > MAX_JOBS + PAGE_FURTHER) {
@@ -68,10 +73,18 @@ class JobList {
     while (this.#isRead && page.nextCursor && !(page.items.at(-1)?.id <= until) && pagesLeft-- > 0) {
       page = await this.#read(PAGE_FURTHER, page.nextCursor);
     }
+    // An open job may have been submitted long before the range.
+    await this.include({ status: 'RUNNING' });
+    await this.include({ retrying: true });
     // An open job that the list no longer has has ended and was deleted. Its bar must not grow for ever.
     open.filter(([id, one]) => this.#jobs.get(id) === one).forEach(([id]) => this.#jobs.delete(id));
     this.#cursor = this.#isRead ? this.#cursor : page.nextCursor;
     this.#isRead = true;
+  }
+
+  /** Adds one page of the jobs that match a filter, however old they are. */
+  async include(filter) {
+    (await get('jobs', { parent: this.#filter.parent, ...filter, limit: PAGE_FURTHER }, this.#signal)).items.forEach(job => this.put(job));
   }
 
   /** Reads older pages while there is room and "wants" is true for the time at which the last job read was submitted. */
@@ -118,20 +131,17 @@ function serial(action) {
 
 /** Shows the recent jobs and batches of this peer in an element, which stays empty until one of them has begun. */
 export function showRecentWork(element, period, signal) {
-  // Jobs that wait for their first attempt have no bars, and a backlog of them would crowd out all others.
-  const jobs = new JobList({ status: OUTCOMES.join() }, signal);
-  const batches = new Map();
+  const jobs = new JobList({}, signal);
+  const parents = new Map();
   let latestStart = now();
   const from = () => (Number(period) > 0 ? now() - period * MINUTE : latestStart);
   const stream = new TaskStream(signal, {
     isByType: true,
     range: (bars, time) => ({ from: from(), to: Number(period) > 0 ? time : Math.max(extent(bars, time).to, latestStart + 1) }),
-    targetOf: job => (job.batch
-      ? [batches.get(job.batch)?.name ?? `batch of ${job.type}`, 'batches/' + job.batch]
-      : [job.labels.name ?? job.type, 'jobs/' + job.id]),
+    targetOf: job => parents.get(job.parent)?.target ?? [job.labels.name ?? job.type, 'jobs/' + job.id],
   });
   const note = h('p', { class: 'hint' });
-  const allBars = () => [jobs, ...[...batches.values()].map(one => one.shares)].flatMap(list => list.bars);
+  const allBars = () => [jobs, ...[...parents.values()].map(one => one.children)].flatMap(list => list.bars);
   const draw = paced(() => {
     const bars = allBars();
     latestStart = startOfLatestActivity(bars);
@@ -143,33 +153,30 @@ export function showRecentWork(element, period, signal) {
 
   const readJobs = serial(async () => {
     await jobs.readNewest();
-    // An open job may have been submitted long before the range.
-    for (const filter of [{ status: 'RUNNING' }, { retrying: true }]) {
-      (await get('jobs', { ...filter, limit: PAGE_FURTHER }, signal)).items.forEach(job => jobs.put(job));
-    }
     draw();
     await jobs.readOlder(isInRange, draw);
   });
-  const readBatches = serial(async () => {
-    const { items } = await get('batches', { limit: MAX_BATCHES }, signal);
-    for (const batch of items.filter(one => !batches.get(one.id)?.isOver)) {
-      if (!batch.finishedAt || isInRange(Date.parse(batch.finishedAt)) || !allBars().length) {
-        const shares = batches.get(batch.id)?.shares ?? new JobList({ batch: batch.id }, signal);
-        batches.set(batch.id, { shares, name: batch.labels.name });
-        await shares.readNewest();
-        await shares.readOlder(isInRange, draw);
-        batches.get(batch.id).isOver = !isOpen(batch);
+  const readChildren = serial(async () => {
+    const { items } = await get('batches', { limit: MAX_PARENTS }, signal);
+    const latest = [...items, ...jobs.parents].sort((one, other) => (one.id < other.id ? 1 : -1)).slice(0, MAX_PARENTS);
+    for (const parent of latest.filter(one => !parents.get(one.id)?.isOver)) {
+      if (!parent.finishedAt || isInRange(Date.parse(parent.finishedAt)) || !allBars().length) {
+        const children = parents.get(parent.id)?.children ?? new JobList({ parent: parent.id }, signal);
+        parents.set(parent.id, { children, target: parent.kind && [parent.labels.name ?? `batch of ${parent.type}`, 'batches/' + parent.id] });
+        await children.readNewest();
+        await children.readOlder(time => allBars().length < MAX_JOBS && isInRange(time), draw);
+        parents.get(parent.id).isOver = !isOpen(parent);
         draw();
       }
     }
-    [...batches.keys()].filter(id => !items.some(batch => batch.id === id)).forEach(id => batches.delete(id));
+    [...parents.keys()].filter(id => !latest.some(parent => parent.id === id)).forEach(id => parents.delete(id));
   });
   const choose = value => {
     period = value;
     history.replaceState(history.state, '', link('', { period }));
-    batches.forEach(batch => (batch.isOver = false));
+    parents.forEach(parent => (parent.isOver = false));
     stream.showAll();
-    readJobs().then(readBatches);
+    readJobs().then(readChildren);
   };
 
   element.hidden = true;
@@ -182,8 +189,8 @@ export function showRecentWork(element, period, signal) {
   }, { signal });
   updates.addEventListener('reload', readJobs, { signal });
   network.addEventListener('change', draw, { signal });
-  every(BATCH_PAUSE, signal, readBatches);
-  readJobs().then(readBatches);
+  every(CHILDREN_PAUSE, signal, readChildren);
+  readJobs().then(readChildren);
 }
 
 function periodChoice(period, choose) {
@@ -192,28 +199,33 @@ function periodChoice(period, choose) {
       PERIODS.map(([minutes, text]) => h('option', { value: minutes, selected: minutes === period }, text))));
 }
 
-/** Shows the shares of a batch in an element. The stream of all jobs leaves shares out, so they are polled. */
-export function showShares(element, id, isBatchOpen, signal) {
-  const shares = new JobList({ batch: id }, signal);
-  const stream = new TaskStream(signal, { targetOf: job => [`Share …${job.id.slice(-6)}`, 'jobs/' + job.id] });
+/** Shows the children of a job or batch in an element. The stream of all jobs leaves children out, so they are polled. */
+export function showChildTimeline(element, parent, isParentOpen, signal) {
+  let children = new JobList({ parent }, signal);
+  const stream = new TaskStream(signal, { targetOf: job => [`${job.type} …${job.id.slice(-6)}`, 'jobs/' + job.id] });
   const note = h('p', { class: 'hint' });
   let isComplete = false;
   const draw = () => {
-    const { bars } = shares;
+    const { bars } = children;
     element.hidden = !bars.length;
     stream.show(bars);
-    render(note, 'Each bar is a share: one or more items that a machine did one after the other. A delivered share may have failed items.',
-      shares.size >= MAX_JOBS && ` These are the latest ${count(MAX_JOBS)}.`);
+    render(note, children.size >= MAX_JOBS && `The timeline has only the latest ${count(MAX_JOBS)} children.`);
   };
   const read = serial(async () => {
-    const isLast = !isBatchOpen();
-    await shares.readNewest();
+    if (isComplete) {
+      return;
+    }
+    const isLast = !isParentOpen();
+    // Children end in any order, so polling can miss an older one. The last round reads them all again.
+    children = isLast ? new JobList({ parent }, signal) : children;
+    await children.readNewest();
     draw();
-    await shares.readOlder(() => true, draw);
+    await children.readOlder(() => true, draw);
     isComplete = isLast;
+    await new Promise(resolve => setTimeout(resolve, CHILDREN_PAUSE / 2));
   });
   element.hidden = true;
-  element.append(h('div', { class: 'heading' }, h('h2', null, 'Timeline')), stream.element, note);
-  every(BATCH_PAUSE / 2, signal, () => isComplete || read());
+  element.append(stream.element, note);
+  every(CHILDREN_PAUSE / 2, signal, read);
   read();
 }

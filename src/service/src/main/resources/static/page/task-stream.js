@@ -140,13 +140,13 @@ export class TaskStream {
   #legendOf(bars) {
     const entry = (text, shape, colour) => h('li', { 'data-shape': shape, style: { '--tone': colour.startsWith('--') ? `var(${colour})` : colour } }, text);
     const { isByType } = this.#options;
-    const outcomes = new Map(bars.map(bar => [bar.outcome, bar]));
+    const outcomes = new Set(bars.map(bar => bar.outcome));
     const working = isByType ? bars.filter(bar => bar.outcome === 'succeeded' || bar.outcome === 'running') : [];
     return [
       [...new Set(working.map(bar => bar.job.type))].sort().slice(0, MAX_LEGEND).map(type => entry(type, 'succeeded', typeColour(type))),
       Object.entries(OUTCOME_COLOURS)
         .filter(([outcome]) => outcomes.has(outcome) && !(isByType && outcome === 'succeeded'))
-        .map(([outcome, colour]) => entry(outcomeOf(outcomes.get(outcome)), outcome, isByType && outcome === 'running' ? '--quiet' : colour)),
+        .map(([outcome, colour]) => entry(outcome, outcome, isByType && outcome === 'running' ? '--quiet' : colour)),
       bars.some(bar => bar.next) && entry('fail-over', 'arrow', '--text'),
     ];
   }
@@ -283,10 +283,7 @@ export class TaskStream {
 /** Hue and lightness come from the name, so a type has the same colour at each visit. Red is left to failures. */
 const typeColour = type => `oklch(${(DARK.matches ? 64 : 38) + hash(type) % 3 * 10}% 0.13 ${70 + hash(type) % 260})`;
 
-/** A share of a batch is delivered also when some of its items have failed. */
-const outcomeOf = bar => (bar.outcome === 'succeeded' && bar.job.batch ? 'delivered' : bar.outcome);
-
-const endOf = bar => (bar.outcome !== 'succeeded' && bar.attempt?.end ? words(bar.attempt.end) : outcomeOf(bar));
+const endOf = bar => (bar.outcome !== 'succeeded' && bar.attempt?.end ? words(bar.attempt.end) : bar.outcome);
 
 function laneName({ id, name, height, boxes }, isOneJob) {
   const number = outcome => boxes.filter(box => box.bar.outcome === outcome).length;

@@ -62,6 +62,8 @@ export function steps(job, received) {
       shown.push(attempt(job, event, all.some(one => one.kind === 'PAYLOAD_SENT' && one.award === event.award)));
     } else if (event.kind === 'CONTACT_CHANGED') {
       shown.push(step(job, event, [machine(event.worker, event.workerName), ' ', contactText(event.contact, event.heardAt)]));
+    } else if (event.kind === 'FANNED_OUT') {
+      shown.push(step(job, event, 'Began to wait for its children'));
     } else if (event.kind === 'RESULT_ACKNOWLEDGED') {
       shown.push(step(job, event, ['Result acknowledged to ', machine(event.worker, event.workerName)]));
     } else if (event.kind === 'OUTCOME_BROADCAST') {
