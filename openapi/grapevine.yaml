@@ -60,7 +60,7 @@ paths:
         - $ref: "#/components/parameters/WorkerFilter"
         - name: parent
           in: query
-          description: "Only the children of this job or batch, with its last step. Default: jobs without a parent."
+          description: "Only the children of this job or batch, with its last step. Default: jobs without a parent, unless a worker is named."
           schema: {type: string, format: uuid}
         - $ref: "#/components/parameters/SubmittedAfter"
         - $ref: "#/components/parameters/SubmittedBefore"
@@ -3069,7 +3069,9 @@ components:
           description: The job or batch whose child this job is.
         children:
           description: Null unless the job has children. The filter parent of listJobs lists them.
-          oneOf: [{$ref: "#/components/schemas/Children"}, {type: "null"}]
+          anyOf:
+            - {$ref: "#/components/schemas/Children"}
+            - type: "null"
         queuedFor:
           type: [string, "null"]
           description: Time from runAt, or else from the submission, to the first award; null before.

@@ -58,6 +58,7 @@ nav:
           - guides/retries.md
           - guides/ordering.md
           - guides/queues.md
+          - guides/splitting.md
           - guides/batches.md
           - guides/callbacks.md
           - guides/choosing-a-worker.md
@@ -113,6 +114,7 @@ nav:
       - troubleshooting.md
   - Develop:
       - develop/path-of-a-job.md
+      - develop/children.md
       - develop/tests.md
       - develop/simulations.md
       - develop/benchmarks.md

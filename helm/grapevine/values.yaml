@@ -79,7 +79,6 @@ poolDefaults:
           name: cpu
           target: {type: AverageValue, averageValue: 750m}
     # With a prometheusUrl, KEDA scales the pool on its waiting and running jobs instead of metrics, and minReplicas may be 0.
-    # A batch counts as one waiting job until a worker for its type exists.
     # That Prometheus must scrape the peers with the labels that serviceMonitor gives them.
     keda:
       prometheusUrl: ""
