@@ -13,7 +13,7 @@ const MAX_FAILED = 10;
 
 /** Fills an element, and returns the function that updates it with the latest state of the parent. */
 export function showChildren(element, job, signal) {
-  const [counts, failures, timeline] = [h('div'), h('div'), h('div')];
+  const [counts, failures, timeline] = [h('div'), h('div'), h('div', { class: 'child-timeline' })];
   const parent = job.id;
   let shownFailures = 0;
   element.hidden = false;

@@ -126,7 +126,8 @@ function machines(seen, may) {
 }
 
 function card(one, { running }, may) {
-  const jobs = running.filter(job => job.worker === one.peerId);
+  // A parent that waits for its children occupies no machine.
+  const jobs = running.filter(job => job.worker === one.peerId && !job.children);
   return h('li', { class: 'card', 'data-key': one.peerId },
     h('h2', null, machine(one.peerId, one.name), one.self && h('span', { class: 'tag' }, 'this one')),
     h('p', { class: 'hardware' }, hardware(one.attributes).map(([, text]) => text).filter(Boolean).join(' · ')),
