@@ -48,6 +48,8 @@ public class ContractAgreementTest extends RestTest {
   /** Query parameters that calls read from the request, so that their signatures lack them. */
   private static final Map<String, String> READ_BY_HAND =
       Map.of(
+          "retryJob",
+          "timeout attemptTimeout maxAttempts backoff",
           "listJobs",
           "label status submitter concurrencyKey error",
           "retryJobs",
@@ -123,7 +125,9 @@ public class ContractAgreementTest extends RestTest {
                     .forEach(
                         method -> described.add(method.toUpperCase(Locale.ROOT) + " " + path)));
 
-    assertThat(routes()).map(Route::name).containsExactlyInAnyOrderElementsOf(described);
+    // A route may have a handler for each media type.
+    assertThat(routes().stream().map(Route::name).distinct())
+        .containsExactlyInAnyOrderElementsOf(described);
   }
 
   @Test
