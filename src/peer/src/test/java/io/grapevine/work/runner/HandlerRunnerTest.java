@@ -1,5 +1,8 @@
 package io.grapevine.work.runner;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.util.function.Predicate;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -87,7 +90,7 @@ class HandlerRunnerTest {
 
   private void start(HandlerRunner runner, Assignment assignment, Duration limit) {
     runner.start(
-        new StartRun(assignment, TestHandler.TYPE, Runs.json("{}"), limit, null, 1), heard);
+        new StartRun(assignment, TestHandler.TYPE, Runs.json("{}"), limit, null, 1, Map.of()), heard);
   }
 
   private Failure failureOf(TestHandler.Work work) throws InterruptedException {
@@ -129,7 +132,7 @@ class HandlerRunnerTest {
   @Test
   void resultIsReportedWithItsUsage() throws Exception {
     HandlerRunner runner = runner(job -> ofSize(3));
-    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("[12]"), LONG, null, 1), heard);
+    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("[12]"), LONG, null, 1, Map.of()), heard);
     Runs.Done done = heard.awaitDone();
     assertThat(done.assignment()).isEqualTo(FIRST);
     assertThat(done.result().mediaType()).isEqualTo("text/plain");
@@ -168,7 +171,7 @@ class HandlerRunnerTest {
               write(output, 3);
               return WorkResult.WRITTEN;
             });
-    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null, 1), heard);
+    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null, 1, Map.of()), heard);
     Runs.Done done = heard.awaitDone();
     assertThat(done.result()).isEqualTo(Content.of("text/plain", new byte[5]));
     assertThat(done.usage().resultSize()).isEqualTo(5);
@@ -184,7 +187,7 @@ class HandlerRunnerTest {
               write(job.output("text/plain"), 3);
               return WorkResult.WRITTEN;
             });
-    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null, 1), heard);
+    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null, 1, Map.of()), heard);
     assertThat(heard.awaitDone().result().size()).isEqualTo(3);
   }
 
@@ -226,7 +229,7 @@ class HandlerRunnerTest {
               return ofSize(1);
             });
     runner.start(
-        new StartRun(FIRST, TestHandler.TYPE, Runs.json("{\"n\":7}"), LONG, null, 1), heard);
+        new StartRun(FIRST, TestHandler.TYPE, Runs.json("{\"n\":7}"), LONG, null, 1, Map.of()), heard);
     heard.awaitDone();
     assertThat(context.get().attempt()).isEqualTo(FIRST.attempt());
     assertThat(context.get().isCancelled()).isTrue();
@@ -376,7 +379,7 @@ class HandlerRunnerTest {
             });
     HandlerRunner runner = runner(handler, GRACE);
     for (String payload : List.of("{\"n\": \"x\"}", "{", "", "\u0000")) {
-      runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json(payload), LONG, null, 1), heard);
+      runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json(payload), LONG, null, 1, Map.of()), heard);
       Failure failure = heard.awaitFailure();
       assertThat(failure.code()).isEqualTo(FailureCode.INPUT_REJECTED);
       assertThat(failure.retryable()).isFalse();
@@ -408,7 +411,7 @@ class HandlerRunnerTest {
     runner.stop(FIRST);
     assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.CANCELLED);
     assertThat(heard.unexpectedEndings()).isZero();
-    assertThat(runner.abandoned()).isZero();
+    assertThat(runner.stuckThreads()).isZero();
   }
 
   @Test
@@ -434,40 +437,66 @@ class HandlerRunnerTest {
     assertThat(heard.unexpectedEndings()).isZero();
   }
 
-  @Test
-  void handlerThatIgnoresItsInterruptIsAbandoned() throws Exception {
-    HandlerRunner runner = runner(job -> blockIgnoringInterrupts());
-    start(runner, FIRST, LONG);
-    entered.await();
-    runner.stop(FIRST);
-    assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.CANCELLED);
-    assertThat(runner.abandoned()).isEqualTo(1);
+@Test void stoppedRunEndsOnlyWhenItsHandlerReturns() throws Exception {
+HandlerRunner runner = runner(job -> blockIgnoringInterrupts());
+start(runner, FIRST, LONG); entered.await(); runner.stop(FIRST);
+await().until(() -> runner.stuckThreads() == 1);
+assertThat(heard.unexpectedEndings()).isZero();
 
-    release.countDown();
-    await().until(() -> runner.abandoned() == 0);
-    assertThat(heard.unexpectedEndings()).isZero();
-  }
+release.countDown();
+assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.CANCELLED);
+assertThat(runner.stuckThreads()).isZero();
+}
 
-  @Test
-  void runsFailWhileTooManyThreadsAreAbandoned() throws Exception {
-    Semaphore inside = new Semaphore(0);
-    HandlerRunner runner =
-        runner(
-            job -> {
-              inside.release();
-              return blockIgnoringInterrupts();
-            });
-    for (int number = 1; number <= 2; number++) {
-      start(runner, Runs.assignment(number), LONG);
-      inside.acquire();
-      runner.stop(Runs.assignment(number));
-      assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.CANCELLED);
-    }
-    start(runner, Runs.assignment(3), LONG);
-    Failure failure = heard.awaitFailure();
-    assertThat(failure.detail()).contains("2 handlers that ignore their interrupts");
-    assertThat(failure.retryable()).isTrue();
-  }
+/** Starts a run that keeps its interrupt flag, as JDBC does, and waits until it is overdue. */
+private HandlerRunner overdue() {
+HandlerRunner runner = runner(_ -> { blockIgnoringInterrupts(); Thread.currentThread().interrupt(); return ofSize(Bytes.MAX_PIECE + 1); });
+start(runner, FIRST, Duration.ofSeconds(2));
+await().until(() -> heard.progress().toString().contains("overdue"));
+return runner;
+}
+
+@Test void overdueHandlerThatReturnsHasSucceeded() throws Exception {
+assertThat(overdue().stuckThreads()).isOne();
+
+release.countDown();
+
+assertThat(heard.awaitDone().result().size()).isEqualTo(Bytes.MAX_PIECE + 1);
+}
+
+@Test void overdueRunThatIsStoppedLosesItsResult() throws Exception {
+overdue().stop(FIRST);
+
+release.countDown();
+
+assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.DEADLINE_EXCEEDED);
+}
+
+@ParameterizedTest @ValueSource(ints = {0, 2})
+void stuckThreadsBlockOnlyTheTypesWhoseSlotsTheyFill(int concurrency) throws Exception {
+Semaphore inside = new Semaphore(0);
+WorkType sharing = new WorkType("sharing");
+WorkType apart = new WorkType("apart");
+HandlerRunner runner = Runners.of(new HandlerCatalog(List.of(
+ TestHandler.of(_ -> { inside.release(); return blockIgnoringInterrupts(); }),
+ new TestHandler(sharing, "{}", "{}", 1, _ -> ofSize(1)), new TestHandler(apart, "{}", "{}", 1, _ -> ofSize(1)))),
+ Map.of(TestHandler.TYPE, concurrency, sharing, 0, apart, 1), new RunnerConfig(PeerSettings.spool(), GRACE, LONG, 2));
+made.set(runner);
+Predicate<WorkType> isBlocked = type -> runner.readiness(type, Requirements.NONE).isFault();
+for (int number : List.of(1, 2)) {
+assertThat(isBlocked).rejects(TestHandler.TYPE);
+start(runner, Runs.assignment(number), LONG); inside.acquire(); runner.stop(Runs.assignment(number));
+await().until(() -> runner.stuckThreads() == number);
+}
+
+assertThat(isBlocked).accepts(TestHandler.TYPE).rejects(apart);
+assertThat(isBlocked.test(sharing)).isEqualTo(concurrency == 0);
+runner.start(new StartRun(Runs.assignment(3), apart, Runs.json("{}"), LONG, null, 1, Map.of()), heard);
+heard.awaitDone();
+
+release.countDown();
+await().until(() -> !isBlocked.test(TestHandler.TYPE));
+}
 
   @Test
   void assignmentCannotRunTwiceAtOnce() throws Exception {
@@ -482,7 +511,7 @@ class HandlerRunnerTest {
   @Test
   void disabledTypeFails() throws Exception {
     runner(job -> ofSize(1))
-        .start(new StartRun(FIRST, new WorkType("other"), Runs.json("1"), LONG, null, 1), heard);
+        .start(new StartRun(FIRST, new WorkType("other"), Runs.json("1"), LONG, null, 1, Map.of()), heard);
     assertThat(heard.awaitFailure().detail()).contains("other is not done by this worker");
   }
 
@@ -541,13 +570,13 @@ class HandlerRunnerTest {
     entered.await();
     runner.close();
     assertThat(heard.awaitFailure().detail()).isEqualTo("the worker is shutting down");
-    assertThat(runner.abandoned()).isEqualTo(1);
+    assertThat(runner.running()).isZero();
   }
 
   @Test
   void exceptionOfTheListenerIsHarmless() throws Exception {
     HandlerRunner runner = runner(job -> ofSize(1));
-    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null, 1), new Deaf());
+    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null, 1, Map.of()), new Deaf());
     await().until(() -> runner.running() == 0);
     start(runner, FIRST, LONG);
     heard.awaitDone();
@@ -580,7 +609,7 @@ class HandlerRunnerTest {
         new HandlerRunner(
             new HandlerCatalog(List.of(TestHandler.of(_ -> WorkResult.json(1)))),
             Map.of(TestHandler.TYPE, 2),
-            RunnerConfig.of(PeerSettings.spool()),
+            RunnerConfig.of(PeerSettings.spool(), 2),
             new Availability(
                 new Pause(null, Clock.systemUTC()), later, false, Clock.systemUTC(), () -> 0),
             JobTracing.NONE);

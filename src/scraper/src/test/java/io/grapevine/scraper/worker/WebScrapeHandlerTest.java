@@ -242,12 +242,12 @@ class WebScrapeHandlerTest extends ScrapeFixture {
               Runs.json(payload(server.url("/"))),
               FETCH_TIMEOUT,
               null,
-              1),
+              1, Map.of()),
           heard);
       asked.await();
       runner.stop(Runs.assignment(1));
       assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.CANCELLED);
-      assertThat(runner.abandoned()).isZero();
+      assertThat(runner.stuckThreads()).isZero();
     }
     assertThat(server.disconnected().await(10, TimeUnit.SECONDS)).isTrue();
   }

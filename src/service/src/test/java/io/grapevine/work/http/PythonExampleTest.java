@@ -86,7 +86,7 @@ class PythonExampleTest {
     Runs heard = new Runs();
     runner.start(
         new StartRun(
-            Runs.assignment(number), type, Runs.json(payload), Duration.ofMinutes(1), null, 1),
+            Runs.assignment(number), type, Runs.json(payload), Duration.ofMinutes(1), null, 1, Map.of()),
         heard);
     return heard;
   }
