@@ -1,5 +1,6 @@
 package io.grapevine.browser;
 
+import io.grapevine.membership.Rights;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -299,7 +300,7 @@ public abstract class PageFixture {
         KeyPair first = KeyFile.loadOrCreate(data.resolve("laptop", "peer.key"));
         Digest nonce = Digest.of(new byte[0]);
         PeerId member = KeyFile.loadOrCreate(identity).peerId();
-        file.create(NETWORK_KEY, MemberList.found(first, nonce).admit(first, member, nonce));
+        file.create(NETWORK_KEY, MemberList.found(first, nonce).admit(first, member, Rights.FULL, nonce));
       }
       return identity;
     } catch (IOException | MembershipException broken) {

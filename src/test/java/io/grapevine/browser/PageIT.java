@@ -1,5 +1,6 @@
 package io.grapevine.browser;
 
+import io.grapevine.membership.Rights;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -505,7 +506,7 @@ class PageIT extends PageFixture {
   @Test
   void removedMachineIsNoMemberAnyMore(@TempDir Path folder) throws Exception {
     KeyPair phone = KeyPair.generate(new SecureRandom());
-    Invitation invitation = peer("laptop").getBean(NetworkMembers.class).invite();
+    Invitation invitation = peer("laptop").getBean(NetworkMembers.class).invite(Rights.FULL);
     Newcomer.join(invitation, phone, new MembershipFile(folder.resolve("network.keys")));
     PeerNames names = peer("laptop").getBean(PeerNames.class);
     names.heard(phone.peerId(), "stolen-phone", null);

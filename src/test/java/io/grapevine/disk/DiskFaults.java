@@ -1,5 +1,6 @@
 package io.grapevine.disk;
 
+import io.grapevine.membership.Rights;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.libp2p.identity.KeyFile;
@@ -84,7 +85,7 @@ public final class DiskFaults implements AutoCloseable {
     requester.start(worker);
     Path second = worker.data().resolve("peer.key");
     Newcomer.join(
-        requester.bean(NetworkMembers.class).invite(),
+        requester.bean(NetworkMembers.class).invite(Rights.FULL),
         KeyFile.loadOrCreate(second),
         MembershipFile.beside(second));
     worker.start(requester);

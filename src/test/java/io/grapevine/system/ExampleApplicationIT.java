@@ -193,7 +193,7 @@ class ExampleApplicationIT {
   void dashboardShowsTheApplicationsJobsAndInvitesWithItsOwnKeyPageAndJson() throws Exception {
     copySources("opinionated");
     runMaven(withDashboard(pom("starter-webmvc", "starter-security", "starter-flyway")));
-    start("--grapevine.dashboard.port=0", "--grapevine.jobs.remote-types=echo");
+    start("--grapevine.dashboard.port=0");
     assertThat(order("apples", 3).body()).isEqualTo("{\"total_cents\":120}");
 
     Matcher line =

@@ -1,5 +1,6 @@
 package io.grapevine.system;
 
+import io.grapevine.membership.Rights;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -69,7 +70,7 @@ class JobEndIT {
         KeyFile.loadOrCreate(keyFile("first")), MembershipFile.beside(keyFile("first")));
     start("first");
     Newcomer.join(
-        context("first").getBean(NetworkMembers.class).invite(),
+        context("first").getBean(NetworkMembers.class).invite(Rights.FULL),
         KeyFile.loadOrCreate(keyFile("second")),
         MembershipFile.beside(keyFile("second")));
     start("second");

@@ -1,5 +1,6 @@
 package io.grapevine.system;
 
+import io.grapevine.membership.Rights;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -105,7 +106,7 @@ class WhoMayIT {
             "prometheus:metrics rita:read ben:submit ada:submit root:admin",
             "--grapevine.roles=requester",
             "--grapevine.access.open-models=true");
-    Invitation invitation = laptop.getBean(NetworkMembers.class).invite();
+    Invitation invitation = laptop.getBean(NetworkMembers.class).invite(Rights.FULL);
     Newcomer.join(invitation, identity("nas"), MembershipFile.beside(keyFile("nas")));
     nas =
         start(

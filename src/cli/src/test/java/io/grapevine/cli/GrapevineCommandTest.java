@@ -1,5 +1,6 @@
 package io.grapevine.cli;
 
+import io.grapevine.membership.Rights;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.machine.AddressFile;
@@ -119,7 +120,7 @@ class GrapevineCommandTest {
     PrivateFiles.createDirectoryOf(keyFile);
     MemberList list =
         MemberList.found(inviter, other)
-            .admit(inviter, KeyFile.loadOrCreate(keyFile).peerId(), Digest.of(spent.toBytes()));
+            .admit(inviter, KeyFile.loadOrCreate(keyFile).peerId(), Rights.FULL, Digest.of(spent.toBytes()));
     MembershipFile.beside(keyFile).create(key, list);
 
     assertThat(join(list.id(), spent)).isZero();
@@ -206,7 +207,7 @@ class GrapevineCommandTest {
   private int join(Digest network, Digest secret) {
     user.environment.put(
         "GRAPEVINE_INVITATION",
-        new Invitation(key, inviter.peerId(), List.of(), new Invitation.Ticket(network, secret))
+        new Invitation(key, inviter.peerId(), List.of(), new Invitation.Ticket(network, secret, false))
             .toLine());
     return user.run("serve", "--join");
   }

@@ -30,7 +30,7 @@ class BidReceiverTest {
       new BidReceiver(
           new NetworkContext(
               network,
-              new NetworkConfig(PeerSettings.spool(), Set.of(FRIEND), Guests.NONE),
+              new NetworkConfig(PeerSettings.spool(), Set.of(FRIEND), Networks.NO_GUESTS),
               events,
               new NetworkObserver() {
                 @Override

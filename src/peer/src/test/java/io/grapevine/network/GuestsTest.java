@@ -1,5 +1,6 @@
 package io.grapevine.network;
 
+import io.grapevine.libp2p.identity.KeyPair;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -18,7 +19,7 @@ class GuestsTest {
     WorkType listed = new WorkType("render");
     WorkType unlisted = new WorkType("bill");
     List<PeerId> leases = new CopyOnWriteArrayList<>(List.of(peer));
-    try (Guests guests = new Guests(Set.of(listed), () -> leases)) {
+    try (Guests guests = new Guests(KeyPair.fromSeed(new byte[32]).peerId(), Networks.OPEN, Set.of(listed), () -> leases)) {
       assertThat(guests.mayDo(peer, unlisted)).isTrue();
 
       leases.clear();

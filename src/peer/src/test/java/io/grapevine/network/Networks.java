@@ -1,5 +1,6 @@
 package io.grapevine.network;
 
+import io.grapevine.network.membership.Membership;
 import io.grapevine.libp2p.discovery.Discovery;
 import io.grapevine.libp2p.discovery.DiscoveryConfig;
 import io.grapevine.libp2p.gossip.config.GossipConfig;
@@ -19,7 +20,9 @@ import java.util.Set;
 @FunctionalInterface
 public interface Networks {
   /** The limits of a peer without settings. */
-  NetworkConfig CONFIG = new NetworkConfig(PeerSettings.spool(), Set.of(), Guests.NONE);
+  Membership OPEN = Membership.unlisted(KeyPair.fromSeed(new byte[32]), List.of());
+  Guests NO_GUESTS = new Guests(KeyPair.fromSeed(new byte[32]).peerId(), OPEN, Set.of(), null);
+  NetworkConfig CONFIG = new NetworkConfig(PeerSettings.spool(), Set.of(), NO_GUESTS);
 
   /** On the own stack. */
   Networks OWN = () -> own(KeyPair.generate(new SecureRandom()));

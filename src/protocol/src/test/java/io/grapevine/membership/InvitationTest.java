@@ -73,6 +73,6 @@ class InvitationTest {
         List.of(
             Multiaddr.parse("/ip4/192.168.1.5/tcp/4001"),
             Multiaddr.parse("/dns4/home.example.org/tcp/4001")),
-        new Invitation.Ticket(Digest.of(new byte[1]), Digest.of(new byte[2])));
+        new Invitation.Ticket(Digest.of(new byte[1]), Digest.of(new byte[2]), false));
   }
 }

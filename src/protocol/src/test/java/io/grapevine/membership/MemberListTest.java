@@ -37,7 +37,7 @@ class MemberListTest {
         MemberList.found(FIRST, nonce())
             .appoint(FIRST, SENIOR.peerId(), nonce())
             .appoint(FIRST, JUNIOR.peerId(), nonce())
-            .admit(JUNIOR, MEMBER.peerId(), nonce());
+            .admit(JUNIOR, MEMBER.peerId(), Rights.FULL, nonce());
   }
 
   @Test
@@ -53,14 +53,14 @@ class MemberListTest {
     Statement second = sign(MEMBER, Kind.ADMIT, NEWCOMER);
 
     assertThat(list.with(List.of(own, second))).isSameAs(list);
-    assertThatThrownBy(() -> list.admit(MEMBER, NEWCOMER, nonce()))
+    assertThatThrownBy(() -> list.admit(MEMBER, NEWCOMER, Rights.FULL, nonce()))
         .isInstanceOf(MembershipException.class);
   }
 
   @Test
   void statementInTheNameOfAnAdministratorIsRefused() {
     Statement forged =
-        Statement.sign(MEMBER, Kind.ADMIT, list.id(), 9, nonce(), NEWCOMER, Set.of());
+        Statement.sign(MEMBER, Kind.ADMIT, list.id(), 9, nonce(), NEWCOMER, Rights.FULL, Set.of());
 
     assertThatThrownBy(() -> list.with(List.of(forged))).isInstanceOf(MalformedException.class);
   }
@@ -68,7 +68,7 @@ class MemberListTest {
   @Test
   void statementOfAnotherNetworkIsDropped() throws Exception {
     List<Statement> other =
-        MemberList.found(FIRST, nonce()).admit(FIRST, NEWCOMER, nonce()).statements();
+        MemberList.found(FIRST, nonce()).admit(FIRST, NEWCOMER, Rights.FULL, nonce()).statements();
 
     assertThat(list.with(other)).isSameAs(list);
     assertThat(list.isForeign(other)).isTrue();
@@ -96,7 +96,7 @@ class MemberListTest {
   @Test
   void removedAdministratorCannotBackdate() throws Exception {
     MemberList withheld =
-        list.admit(JUNIOR, NEWCOMER, nonce()).remove(JUNIOR, MEMBER.peerId(), nonce());
+        list.admit(JUNIOR, NEWCOMER, Rights.FULL, nonce()).remove(JUNIOR, MEMBER.peerId(), nonce());
     MemberList after = list.remove(SENIOR, JUNIOR.peerId(), nonce());
 
     assertThat(after.with(withheld.statements())).isSameAs(after);
@@ -115,7 +115,7 @@ class MemberListTest {
   @Test
   void removedMachineCanBeAdmittedAgainWithoutItsRank() throws Exception {
     MemberList removed = list.remove(FIRST, SENIOR.peerId(), nonce());
-    MemberList back = removed.admit(JUNIOR, SENIOR.peerId(), nonce());
+    MemberList back = removed.admit(JUNIOR, SENIOR.peerId(), Rights.FULL, nonce());
 
     assertThat(removed.isRemoved(SENIOR.peerId())).isTrue();
     assertThat(back.members()).contains(SENIOR.peerId());
@@ -135,7 +135,7 @@ class MemberListTest {
   @Test
   void removalWinsAgainstAnAdmissionAtTheSameTime() throws Exception {
     MemberList removed = list.remove(JUNIOR, MEMBER.peerId(), nonce());
-    MemberList admitted = list.admit(FIRST, MEMBER.peerId(), nonce());
+    MemberList admitted = list.admit(FIRST, MEMBER.peerId(), Rights.FULL, nonce());
 
     assertThat(admitted.with(removed.statements()).isRemoved(MEMBER.peerId())).isTrue();
   }
@@ -143,7 +143,7 @@ class MemberListTest {
   @Test
   void administratorFromABackupAddsToItsLostStatements() throws Exception {
     MemberList lost = list.remove(FIRST, MEMBER.peerId(), nonce());
-    MemberList restored = list.admit(FIRST, NEWCOMER, nonce());
+    MemberList restored = list.admit(FIRST, NEWCOMER, Rights.FULL, nonce());
 
     MemberList both = lost.with(restored.statements());
 
@@ -158,13 +158,13 @@ class MemberListTest {
         IntStream.range(0, 20)
             .mapToObj(
                 n ->
-                    Statement.sign(SENIOR, Kind.ADMIT, term(SENIOR), n, nonce(), NEWCOMER, padding))
+                    Statement.sign(SENIOR, Kind.ADMIT, term(SENIOR), n, nonce(), NEWCOMER, Rights.FULL, padding))
             .toList();
 
     MemberList full = list.with(flood);
 
     assertThat(full.statements()).hasSize(list.statements().size() + 8);
-    assertThatThrownBy(() -> full.admit(SENIOR, NEWCOMER, nonce())).hasMessageContaining("no room");
+    assertThatThrownBy(() -> full.admit(SENIOR, NEWCOMER, Rights.FULL, nonce())).hasMessageContaining("no room");
     assertThat(full.remove(SENIOR, NEWCOMER, nonce()).isRemoved(NEWCOMER)).isTrue();
     assertThat(full.remove(JUNIOR, NEWCOMER, nonce()).isRemoved(NEWCOMER)).isTrue();
   }
@@ -235,7 +235,7 @@ class MemberListTest {
     PeerId subject = KEYS.get(other).peerId();
     try {
       return switch (random.nextInt(3)) {
-        case 0 -> own.admit(author, subject, nonce());
+        case 0 -> own.admit(author, subject, Rights.FULL, nonce());
         case 1 -> own.appoint(author, subject, nonce());
         default -> own.remove(author, subject, nonce());
       };
@@ -246,7 +246,7 @@ class MemberListTest {
 
   /** Signs what the list would refuse to, in the name of the statement that let the author in. */
   private Statement sign(KeyPair author, Kind kind, PeerId subject) {
-    return Statement.sign(author, kind, term(author), 0, nonce(), subject, Set.of());
+    return Statement.sign(author, kind, term(author), 0, nonce(), subject, Rights.FULL, Set.of());
   }
 
   private Digest term(KeyPair author) {

@@ -1,5 +1,7 @@
 package io.grapevine.rest;
 
+import io.grapevine.job.WorkType;
+import io.grapevine.membership.Rights;
 import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
@@ -20,15 +22,18 @@ import java.util.Set;
 /** A network of this peer and one other, whose changes are only noted. */
 public final class FakeMembers implements NetworkMembers {
   public static final PeerId OTHER = Peers.numbered(1);
+  public static final PeerId POOL = Peers.numbered(77);
 
   private final Set<PeerId> members = new LinkedHashSet<>(List.of(Peers.SELF, OTHER));
   private final Set<PeerId> administrators = new LinkedHashSet<>(List.of(Peers.SELF));
   private final Map<PeerId, Integer> removals = new HashMap<>();
+  private final Map<PeerId, Rights> limited = new HashMap<>();
   private boolean fixed;
 
   public void reset(boolean isFixed) {
     members.addAll(List.of(Peers.SELF, OTHER));
     administrators.remove(OTHER);
+    limited.clear();
     fixed = isFixed;
   }
 
@@ -43,14 +48,17 @@ public final class FakeMembers implements NetworkMembers {
   }
 
   @Override
-  public Invitation invite() throws MembershipException {
+  public Invitation invite(Rights rights) throws MembershipException {
     requireChangeable();
+    if (rights.isPool()) {
+      limited.put(POOL, rights);
+    }
     try {
       return new Invitation(
           PreSharedKey.generate(new Random(1)),
           Peers.SELF,
           List.of(Multiaddr.parse("/ip4/192.0.2.1/tcp/4001")),
-          new Invitation.Ticket(Digest.of(new byte[1]), Digest.of(new byte[2])));
+          new Invitation.Ticket(Digest.of(new byte[1]), Digest.of(new byte[2]), rights.isPool()));
     } catch (MalformedException wrong) {
       throw new AssertionError(wrong);
     }
@@ -60,6 +68,7 @@ public final class FakeMembers implements NetworkMembers {
   public void remove(PeerId peer) throws MembershipException {
     requireChangeable();
     members.remove(peer);
+    limited.remove(peer);
     removals.merge(peer, 1, Integer::sum);
   }
 
@@ -82,6 +91,27 @@ public final class FakeMembers implements NetworkMembers {
   @Override
   public Optional<PeerId> inviterOf(PeerId member) {
     return Optional.of(Peers.SELF).filter(self -> !self.equals(member));
+  }
+
+  @Override
+  public Set<PeerId> pools() {
+    return limited.containsKey(POOL) ? Set.of(POOL) : Set.of();
+  }
+
+  @Override
+  public Optional<Rights> rightsOf(PeerId peer) {
+    return Optional.of(limited.getOrDefault(peer, Rights.FULL));
+  }
+
+  @Override
+  public void setTypes(PeerId peer, List<WorkType> types) throws MembershipException {
+    requireChangeable();
+    limited.put(peer, new Rights(types, rightsOf(peer).orElseThrow().pool()));
+  }
+
+  @Override
+  public boolean isForgotten(PeerId peer) {
+    return false;
   }
 
   /** Adds a further member. */

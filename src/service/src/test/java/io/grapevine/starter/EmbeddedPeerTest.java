@@ -1,5 +1,6 @@
 package io.grapevine.starter;
 
+import io.grapevine.membership.Rights;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -284,7 +285,7 @@ class EmbeddedPeerTest {
       JobClient jobs =
           client(
               "grapevine.network.invitation="
-                  + service.getBean(Membership.class).invite().toLine());
+                  + service.getBean(Membership.class).invite(Rights.FULL).toLine());
       String port = service.getEnvironment().getProperty("local.server.port");
       String api = "http://127.0.0.1:" + port + "/api/v1/jobs";
       HttpRequest.Builder greet =

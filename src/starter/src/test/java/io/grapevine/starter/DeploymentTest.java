@@ -1,5 +1,6 @@
 package io.grapevine.starter;
 
+import io.grapevine.membership.Rights;
 import static io.grapevine.starter.TestApplications.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -144,7 +145,7 @@ class DeploymentTest {
 
   @Test
   void remoteWorkerGetsOnlyTheListedTypesAndGivesNoJobs() throws Exception {
-    var application = start("a", OnlyHere.class, "grapevine.jobs.remote-types=day,broken");
+    var application = start("a", OnlyHere.class);
     JobClient jobs = jobs(application);
     var worker =
         start("b", NewVersion.class, "grapevine.network.invitation=" + invitation(application));
@@ -205,7 +206,7 @@ class DeploymentTest {
   @Test
   void invitationWorksOnceAtAnyInstanceAndARemovalHoldsForAll() throws Exception {
     String[] shared = {
-      "grapevine.storage.url=" + TestPostgres.freshUrl(), "grapevine.jobs.remote-types=day"
+      "grapevine.storage.url=" + TestPostgres.freshUrl()
     };
     var first = start("a", OnlyHere.class, shared);
     var second = start("b", OnlyHere.class, shared);
@@ -313,7 +314,7 @@ class DeploymentTest {
   }
 
   private static String invitation(ConfigurableApplicationContext application) throws Exception {
-    return application.getBean(Membership.class).invite().toLine();
+    return application.getBean(Membership.class).invite(Rights.parse(",day,broken")).toLine();
   }
 
   private ConfigurableApplicationContext start(String folder, Class<?> bean, String... further) {

@@ -1,5 +1,6 @@
 package io.grapevine.starter;
 
+import io.grapevine.membership.Rights;
 import static io.grapevine.starter.TestApplications.PATIENCE;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -95,11 +96,11 @@ class JobCostsTest {
   void start(@TempDir Path data) throws Exception {
     var first =
         applications.start(
-            settings(data, "requester", "grapevine.jobs.remote-types=echo"), Counted.class);
+            settings(data, "requester"), Counted.class);
     requester = first.getBean(Peer.class);
     atRequester = first.getBean(Counter.class);
     String invitation =
-        "grapevine.network.invitation=" + first.getBean(Membership.class).invite().toLine();
+        "grapevine.network.invitation=" + first.getBean(Membership.class).invite(Rights.parse(",echo")).toLine();
     var second = applications.start(settings(data, "worker", invitation), Counted.class);
     worker = second.getBean(Peer.class);
     atWorker = second.getBean(Counter.class);

@@ -1,5 +1,6 @@
 package io.grapevine.starter;
 
+import io.grapevine.membership.Rights;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -36,7 +37,7 @@ class RemoteWorkerExampleTest {
   void invitedWorkerDoesTheJobThatHasWaitedForIt(CapturedOutput output) throws Exception {
     try (URLClassLoader example = compile();
         var studio = start(example, "studio", "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0")) {
-      String line = studio.getBean(Membership.class).invite().toLine();
+      String line = studio.getBean(Membership.class).invite(Rights.parse(",render")).toLine();
       assertThat(output).contains("Waiting for job");
 
       try (var _ = start(example, "worker", "--grapevine.network.invitation=" + line)) {

@@ -161,7 +161,7 @@ class LedgerSyncTest {
         LedgerSync _ =
             new LedgerSync(
                 away,
-                own,
+                own, _ -> false,
                 processor,
                 wall::get,
                 NetworkObserver.NONE,
@@ -188,7 +188,7 @@ class LedgerSyncTest {
         });
     Counts counts = new Counts();
     heard(theirs, 30, Instant.now());
-    try (LedgerSync _ = LedgerSync.start(away, own, CLOCK, counts)) {
+    try (LedgerSync _ = LedgerSync.start(away, own, _ -> false, CLOCK, counts)) {
       await().atMost(Duration.ofSeconds(30)).until(() -> counts.malformed.get() == 1);
       try (LedgerSync _ = served(neighbour, theirs)) {
         away.host()
@@ -218,7 +218,7 @@ class LedgerSyncTest {
     heard(theirs, 30, Instant.now());
     // The honest neighbour has to answer within this limit too.
     Duration limit = Duration.ofSeconds(3);
-    try (LedgerSync _ = new LedgerSync(away, own, CLOCK, CLOCK, NetworkObserver.NONE, limit, TICK);
+    try (LedgerSync _ = new LedgerSync(away, own, _ -> false, CLOCK, CLOCK, NetworkObserver.NONE, limit, TICK);
         LedgerSync _ = served(neighbour, theirs)) {
       away.host()
           .connect(neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(5));
@@ -229,7 +229,7 @@ class LedgerSyncTest {
   @Test
   void ledgerThatIsNotServedCannotBeFetched() throws Exception {
     heard(theirs, 3, Instant.now());
-    try (LedgerSync sync = LedgerSync.start(neighbour, theirs, CLOCK, NetworkObserver.NONE)) {
+    try (LedgerSync sync = LedgerSync.start(neighbour, theirs, _ -> false, CLOCK, NetworkObserver.NONE)) {
       away.host()
           .connect(neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(5));
       LedgerClient client = new LedgerClient(away, own, CLOCK, Duration.ofSeconds(30));
@@ -334,7 +334,7 @@ class LedgerSyncTest {
   }
 
   private static LedgerSync served(PeerNetwork network, OutcomeLedger ledger) {
-    LedgerSync sync = LedgerSync.start(network, ledger, CLOCK, NetworkObserver.NONE);
+    LedgerSync sync = LedgerSync.start(network, ledger, _ -> false, CLOCK, NetworkObserver.NONE);
     sync.serve();
     return sync;
   }

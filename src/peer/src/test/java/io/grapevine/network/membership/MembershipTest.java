@@ -1,5 +1,6 @@
 package io.grapevine.network.membership;
 
+import io.grapevine.membership.Rights;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -63,7 +64,7 @@ class MembershipTest {
   @Test
   void invitedMachineJoinsWithTheLineAlone() throws Exception {
     Machine anna = founder();
-    Machine bert = joined("bert", Invitation.parse(anna.membership.invite().toLine()));
+    Machine bert = joined("bert", Invitation.parse(anna.membership.invite(Rights.FULL).toLine()));
 
     bert.host.connect(bert.membership.addresses().getFirst(), SOON);
 
@@ -79,12 +80,12 @@ class MembershipTest {
     // Each admission names all removals before it, so few statements make a long list.
     PeerId restless = KeyPair.generate(random).peerId();
     while (list.statements().stream().mapToInt(Statement::size).sum() < 60_000) {
-      list = list.remove(keys, restless, list.id()).admit(keys, restless, list.id());
+      list = list.remove(keys, restless, list.id()).admit(keys, restless, Rights.FULL, list.id());
     }
     KeyPair other = KeyPair.generate(random);
     list = list.appoint(keys, other.peerId(), list.id());
     for (int more = 0; more < 5; more++) {
-      list = list.admit(other, restless, list.id());
+      list = list.admit(other, restless, Rights.FULL, list.id());
     }
     file("anna").create(PreSharedKey.generate(random), list);
     Machine anna = start("anna", keys, file("anna"));
@@ -95,7 +96,7 @@ class MembershipTest {
   @Test
   void invitationWorksForOneIdentityUntilThatIsRemoved() throws Exception {
     Machine anna = founder();
-    Invitation invitation = anna.membership.invite();
+    Invitation invitation = anna.membership.invite(Rights.FULL);
     Machine bert = joined("bert", invitation);
 
     Newcomer.join(invitation, bert.keys, bert.file);
@@ -112,7 +113,7 @@ class MembershipTest {
   void removalEndsTheOpenInvitations() throws Exception {
     Machine anna = founder();
     Machine bert = invited("bert", anna);
-    Invitation spare = anna.membership.invite();
+    Invitation spare = anna.membership.invite(Rights.FULL);
 
     anna.membership.remove(bert.id());
 
@@ -122,9 +123,9 @@ class MembershipTest {
   @Test
   void invitationSurvivesARestartAndEndsAfterADay() throws Exception {
     Machine anna = founder();
-    Invitation early = anna.membership.invite();
+    Invitation early = anna.membership.invite(Rights.FULL);
     now = now.plus(Duration.ofHours(1));
-    Invitation late = anna.membership.invite();
+    Invitation late = anna.membership.invite(Rights.FULL);
     anna.host.close();
     assertThatThrownBy(() -> joined("bert", late)).isInstanceOf(DialException.class);
 
@@ -138,7 +139,7 @@ class MembershipTest {
   @Test
   void invitationStaysUsedAfterTheInviterIsRestored() throws Exception {
     Machine anna = founder();
-    Invitation invitation = anna.membership.invite();
+    Invitation invitation = anna.membership.invite(Rights.FULL);
     byte[] backup = Files.readAllBytes(anna.file.path());
     Machine bert = joined("bert", invitation);
     anna.host.close();
@@ -210,7 +211,7 @@ class MembershipTest {
     Machine carl = invited("carl", anna);
     bert.host.close();
 
-    Newcomer.join(anna.membership.invite(), bert.keys, bert.file);
+    Newcomer.join(anna.membership.invite(Rights.FULL), bert.keys, bert.file);
 
     carl.connect(restart(bert));
   }
@@ -304,7 +305,7 @@ class MembershipTest {
     bert.connect(carl);
     await().atMost(SOON).until(() -> bert.membership.administrators().size() == 2);
 
-    assertThatThrownBy(carl.membership::invite).hasMessageEndingWith("on anna or bert.");
+    assertThatThrownBy(() -> carl.membership.invite(Rights.FULL)).hasMessageEndingWith("on anna or bert.");
     assertThatThrownBy(() -> carl.membership.remove(bert.id())).hasMessageEndingWith("on anna.");
     assertThatThrownBy(() -> bert.membership.appoint(carl.id())).hasMessageEndingWith("on anna.");
     assertThatThrownBy(() -> bert.membership.remove(anna.id())).hasMessageContaining("new network");
@@ -351,7 +352,7 @@ class MembershipTest {
     bert.host.close();
     Machine moved = restart(anna);
 
-    Newcomer.join(moved.membership.invite(), bert.keys, bert.file);
+    Newcomer.join(moved.membership.invite(Rights.FULL), bert.keys, bert.file);
 
     Membership again = restart(bert).membership;
     assertThat(again.addresses()).startsWith(moved.address()).contains(carl.address());
@@ -360,11 +361,11 @@ class MembershipTest {
   @Test
   void newcomerKnowsWhichInvitationItHasRedeemed() throws Exception {
     Machine anna = founder();
-    Invitation used = anna.membership.invite();
+    Invitation used = anna.membership.invite(Rights.FULL);
     Machine bert = joined("bert", used);
 
     assertThat(Newcomer.hasRedeemed(used, bert.id(), bert.file)).isTrue();
-    assertThat(Newcomer.hasRedeemed(anna.membership.invite(), bert.id(), bert.file)).isFalse();
+    assertThat(Newcomer.hasRedeemed(anna.membership.invite(Rights.FULL), bert.id(), bert.file)).isFalse();
     assertThat(Newcomer.hasJoined(bert.id(), bert.file)).isTrue();
     assertThat(Newcomer.hasJoined(anna.id(), anna.file)).isFalse();
   }
@@ -372,7 +373,7 @@ class MembershipTest {
   @Test
   void invitationWithOnlyTheKeyIsNotForTheSameNetwork() throws Exception {
     Machine anna = founder();
-    Invitation real = anna.membership.invite();
+    Invitation real = anna.membership.invite(Rights.FULL);
     Invitation forged = new Invitation(real.key(), real.inviter(), real.addresses(), null);
 
     assertThat(Newcomer.isMember(real, anna.id(), anna.file)).isTrue();
@@ -407,7 +408,7 @@ class MembershipTest {
 
     bert.connect(anna);
 
-    assertThat(bert.membership.invite().ticket()).isNull();
+    assertThat(bert.membership.invite(Rights.FULL).ticket()).isNull();
     assertThatThrownBy(() -> given.remove(bert.id())).hasMessageContaining("key-file");
   }
 
@@ -429,7 +430,7 @@ class MembershipTest {
   @Test
   void proofOfAnInvitationIsOfNoUseToAnotherPeer() throws Exception {
     Machine anna = founder();
-    Digest secret = requireNonNull(anna.membership.invite().ticket()).secret();
+    Digest secret = requireNonNull(anna.membership.invite(Rights.FULL).ticket()).secret();
     PeerId bert = KeyPair.generate(random).peerId();
     Digest proof = Membership.proof(Digest.of(secret.toBytes()), bert);
 
@@ -467,7 +468,7 @@ class MembershipTest {
   }
 
   private Machine invited(String name, Machine by) throws Exception {
-    return joined(name, by.membership.invite());
+    return joined(name, by.membership.invite(Rights.FULL));
   }
 
   private Machine joined(String name, Invitation invitation) throws Exception {

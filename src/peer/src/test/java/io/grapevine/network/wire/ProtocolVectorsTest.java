@@ -1,5 +1,6 @@
 package io.grapevine.network.wire;
 
+import io.grapevine.membership.Rights;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -127,7 +128,7 @@ class ProtocolVectorsTest {
     Digest nonce = Digest.ofDigest(DIGEST_KEY.array());
     MemberList list =
         MemberList.found(first, nonce)
-            .admit(first, other, nonce)
+            .admit(first, other, Rights.FULL, nonce)
             .remove(first, other, nonce)
             .appoint(first, other, nonce);
     var statements =

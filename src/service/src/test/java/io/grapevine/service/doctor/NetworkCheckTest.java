@@ -1,5 +1,6 @@
 package io.grapevine.service.doctor;
 
+import io.grapevine.membership.Rights;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -53,7 +54,7 @@ class NetworkCheckTest {
       if (machines.isEmpty()) {
         Membership.found(keys, file);
       } else {
-        Newcomer.join(machines.getFirst().membership.invite(), keys, file);
+        Newcomer.join(machines.getFirst().membership.invite(Rights.FULL), keys, file);
       }
       membership = Membership.load(keys, file, clock);
       names = new PeerNames(keys.peerId(), name, new NoArchive());
