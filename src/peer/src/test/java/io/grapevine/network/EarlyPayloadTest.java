@@ -63,7 +63,7 @@ class EarlyPayloadTest {
     assertThat(events.nextOfWorker())
         .isEqualTo(new WorkerEvent.PayloadReceived(assignment, payload));
     attempts.with(assignment, attempt -> attempt.confirm(true));
-    assertThat(stream.read()).isEqualTo(new WorkMessage.Confirmation(false));
+    assertThat(stream.read()).isEqualTo(new WorkMessage.Confirmation(false, 0));
   }
 
   @Test

@@ -248,7 +248,7 @@ abstract class HostilePeersContract {
         hostile.award(attempt, placed.bid().reservation(), PAYLOAD.size(), PAYLOAD);
     RawWorkStream first = new RawWorkStream(hostile.open(worker.id(), Topics.WORK_PROTOCOL));
     first.send(award);
-    assertThat(first.read()).isEqualTo(new WorkMessage.Confirmation(false));
+    assertThat(first.read()).isEqualTo(new WorkMessage.Confirmation(false, 0));
     first.sendPayload(PAYLOAD);
     hasStarted.await();
     first.reset();
@@ -257,7 +257,7 @@ abstract class HostilePeersContract {
 
     RawWorkStream second = new RawWorkStream(hostile.open(worker.id(), Topics.WORK_PROTOCOL));
     second.send(award);
-    assertThat(second.read()).isEqualTo(new WorkMessage.Confirmation(true));
+    assertThat(second.read()).isEqualTo(new WorkMessage.Confirmation(true, 0));
     assertThat(second.read()).isInstanceOf(WorkMessage.Result.class);
     assertThat(second.contents).containsExactly(PAYLOAD.bytes());
     Receipt receipt =
@@ -339,7 +339,7 @@ abstract class HostilePeersContract {
 
   /** Takes the job and delivers something else than what its receipt says. */
   private void cheat(RawWorkStream stream, WorkMessage.Award award) throws IOException {
-    stream.send(new WorkMessage.Confirmation(false));
+    stream.send(new WorkMessage.Confirmation(false, 0));
     WorkMessage.Payload payload = (WorkMessage.Payload) stream.read();
 
     Receipt receipt =

@@ -49,7 +49,7 @@ class LiveAttemptTest {
             "ada"));
     worker = requester.stream();
     digestKey = ((WorkMessage.Award) worker.read()).digestKey();
-    worker.send(new WorkMessage.Confirmation(false));
+    worker.send(new WorkMessage.Confirmation(false, 0));
     assertThat(events.nextOfAttempt()).isInstanceOf(AttemptEvent.AwardConfirmed.class);
   }
 

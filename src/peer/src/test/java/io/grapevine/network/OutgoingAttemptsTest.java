@@ -243,7 +243,7 @@ class OutgoingAttemptsTest {
         new JobSpec(
             attempt(1).job(), ScriptedRunner.ECHO, PAYLOAD, options, attempt(2).job(), "ada"));
     shared.read();
-    shared.send(new WorkMessage.Confirmation(true));
+    shared.send(new WorkMessage.Confirmation(true, 0));
     shared.send(new WorkMessage.Output("text/plain", LARGE.bytes().slice(0, 10)));
     shared.send(new WorkMessage.LargeResult(Duration.ZERO));
 
@@ -306,7 +306,7 @@ class OutgoingAttemptsTest {
         shared.readParts(2 * count).stream()
             .filter(part -> part.message() instanceof WorkMessage.Award)
             .toList();
-    shared.send(each(awards, new WorkMessage.Confirmation(false)), NOTHING);
+    shared.send(each(awards, new WorkMessage.Confirmation(false, 0)), NOTHING);
     for (int number = 1; number <= count; number++) {
       assertThat(fixture.events.nextOfAttempt())
           .isEqualTo(new AttemptEvent.AwardConfirmed(attempt(number)));

@@ -148,7 +148,7 @@ final class OutgoingFixture implements AutoCloseable {
             network.host().peerId(),
             digest.finish(),
             usage);
-    stream.send(new WorkMessage.Confirmation(false));
+    stream.send(new WorkMessage.Confirmation(false, 0));
     stream.sendResult(result, receipt.envelope());
   }
 

@@ -39,7 +39,7 @@ class PayloadAheadTest {
     assertThat(stream.read()).isInstanceOf(WorkMessage.Award.class);
     assertThat(stream.read()).isInstanceOf(WorkMessage.Award.class);
 
-    stream.send(new WorkMessage.Confirmation(false));
+    stream.send(new WorkMessage.Confirmation(false, 0));
     assertThat(stream.read()).isEqualTo(new WorkMessage.Payload("text/plain", 7, null));
     assertThat(stream.contents).containsExactly(PAYLOAD.bytes());
 
@@ -53,7 +53,7 @@ class PayloadAheadTest {
     requester.dial(ATTEMPT, PAYLOAD);
     RawWorkStream stream = requester.stream();
     assertThat(stream.read()).isInstanceOf(WorkMessage.Award.class);
-    stream.send(new WorkMessage.Confirmation(true));
+    stream.send(new WorkMessage.Confirmation(true, 0));
     assertThat(events.nextOfAttempt()).isEqualTo(new AttemptEvent.AwardConfirmed(ATTEMPT));
 
     requester.sendPayload(ATTEMPT, PAYLOAD);
@@ -66,7 +66,7 @@ class PayloadAheadTest {
   void declineMeansThatNothingHasBegunThoughThePayloadWasSent() throws Exception {
     RawWorkStream stream = awarded();
     stream.send(new WorkMessage.Decline(DeclineReason.NO_BID, "no"));
-    stream.send(new WorkMessage.Confirmation(false));
+    stream.send(new WorkMessage.Confirmation(false, 0));
     assertThat(events.nextOfAttempt())
         .isEqualTo(new AttemptEvent.AwardDeclined(ATTEMPT, DeclineReason.NO_BID, "no"));
     assertThat(events.schedulerEvents).isEmpty();
@@ -87,7 +87,7 @@ class PayloadAheadTest {
     stream.read();
     stream.send(
         List.of(
-            new WorkMessage.Part(1, new WorkMessage.Confirmation(true)),
+            new WorkMessage.Part(1, new WorkMessage.Confirmation(true, 0)),
             new WorkMessage.Part(1, new WorkMessage.Result("text/plain", 1 << 24, Duration.ZERO))),
         NOTHING);
     assertThat(events.nextOfAttempt()).isEqualTo(new AttemptEvent.AwardConfirmed(ATTEMPT));

@@ -1,5 +1,6 @@
 package io.grapevine.network;
 
+import java.util.Map;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.data.Bytes;
@@ -115,7 +116,7 @@ public final class RawPeer implements AutoCloseable {
         submitter,
         false,
         false,
-        0);
+        0, 0, Map.of());
   }
 
   private void bidFor(byte[] message) {

@@ -3,6 +3,7 @@ package io.grapevine.network;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Map;
 import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Failure;
@@ -146,7 +147,7 @@ class ReattachmentTest {
             null,
             false,
             false,
-            0));
+            0, 0, Map.of()));
     return stream;
   }
 }

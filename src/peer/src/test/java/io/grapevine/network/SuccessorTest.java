@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.util.Map;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.AwardCredential;
@@ -239,7 +240,7 @@ class SuccessorTest {
               null,
               false,
               false,
-              0));
+              0, 0, Map.of()));
       stream.send(new WorkMessage.Cancel("stolen"));
       return stream.read();
     }

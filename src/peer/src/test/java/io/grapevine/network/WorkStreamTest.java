@@ -199,7 +199,7 @@ class WorkStreamTest {
 
     assertThat(stream.readFrame()).isEmpty();
     assertThat(stream.readFrame())
-        .containsExactly(new Part(1, new WorkMessage.Confirmation(false)));
+        .containsExactly(new Part(1, new WorkMessage.Confirmation(false, 0)));
   }
 
   @Test
@@ -241,7 +241,8 @@ class WorkStreamTest {
 
     assertThat(other.read()).containsExactly(7);
     other.skipContent(3);
-    assertThat(other.readContent(PAYLOAD.size(), Networks.CONFIG.spool().open(), () -> {}))
+    var rest = new Downloads(Networks.CONFIG.spool()).restOf(JobSamples.peer(1), JobSamples.job(1), PAYLOAD);
+assertThat(other.readContent(PAYLOAD.size(), rest, () -> {}))
         .isSameAs(PAYLOAD.bytes());
     assertThatThrownBy(other::read).isInstanceOf(EOFException.class);
   }

@@ -155,7 +155,7 @@ final class MessageSizes {
                   submitter,
                   dial.mayWait(),
                   false,
-                  0));
+                  0, 0, Map.of()));
       case SchedulerEffect.SendPayload _ ->
           frame(new WorkMessage.Payload(Content.JSON, 1_024, null));
       case SchedulerEffect.AcknowledgeResult _ -> frame(new WorkMessage.Acknowledgement());
@@ -170,7 +170,7 @@ final class MessageSizes {
       case WorkerEffect.SendBid it -> frame(BidCodec.encode(new BidMessage.Placed(it.bid())));
       case WorkerEffect.SendRefusal it ->
           frame(BidCodec.encode(new BidMessage.Refused(it.refusal())));
-      case WorkerEffect.ConfirmAward _ -> frame(new WorkMessage.Confirmation(false));
+      case WorkerEffect.ConfirmAward _ -> frame(new WorkMessage.Confirmation(false, 0));
       case WorkerEffect.DeclineAward it -> frame(new WorkMessage.Decline(it.reason(), it.detail()));
       case WorkerEffect.SendHeartbeat it ->
           it.progress() == null

@@ -251,7 +251,7 @@ final class SimulatedRequester {
             dial.lease(),
             null,
             dial.mayWait(),
-            dial.number());
+            dial.number(), Map.of());
     WorkStream stream = new WorkStream(award.assignment(), dial.credential(), peer, worker);
     streams.put(dial.attempt(), stream);
     present(stream, award);

@@ -251,7 +251,7 @@ final class SpreadWorld {
                   dial.lease(),
                   null,
                   dial.mayWait(),
-                  1));
+                  1, Map.of()));
           worker.assignments.put(dial.attempt(), assignment);
         }
         case SchedulerEffect.SendPayload(AttemptId attempt, Content payload) -> {

@@ -54,10 +54,10 @@ class CreditTest {
   @Test
   void oneLongRunStopsTheHoldingUntilTheNextShortOne() {
     Credit credit = credit(SHORT, 10);
-    credit.succeeded(SLOT, new Usage(SHORT, 0, 10));
-    credit.succeeded(SLOT, new Usage(SECOND, 0, 10));
+    credit.succeeded(SLOT, new Usage(SHORT, 0, 10), 0, false);
+    credit.succeeded(SLOT, new Usage(SECOND, 0, 10), 0, false);
     assertThat(credit.room(2)).isZero();
-    credit.succeeded(SLOT, new Usage(SHORT, 0, 10));
+    credit.succeeded(SLOT, new Usage(SHORT, 0, 10), 0, false);
     assertThat(credit.room(2)).isPositive();
   }
 
@@ -66,7 +66,7 @@ class CreditTest {
     Credit credit = new Credit();
     credit.granted(2);
     credit.confirmed(Duration.ofMillis(5));
-    credit.succeeded(SLOT, new Usage(runTime, 0, resultSize));
+    credit.succeeded(SLOT, new Usage(runTime, 0, resultSize), 0, false);
     return credit;
   }
 
@@ -181,7 +181,7 @@ class CreditTest {
   @Test
   void startOfAShortAtMostOnceAttemptIsDurableBeforeItsPayloadLeaves() {
     JobFixture job = JobFixture.of(1, Delivery.AT_MOST_ONCE);
-    job.registry.worker(JobSamples.peer(1)).credit().succeeded(SLOT, new Usage(SHORT, 0, 10));
+    job.registry.worker(JobSamples.peer(1)).credit().succeeded(SLOT, new Usage(SHORT, 0, 10), 0, false);
     assertThat(job.award(1).withSlowDisk().confirmed(1).lines())
         .containsExactly("record AttemptStarted");
     assertThat(job.committed().lines()).containsExactly("payload #1");

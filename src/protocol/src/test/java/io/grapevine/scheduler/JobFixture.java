@@ -137,7 +137,7 @@ final class JobFixture {
   JobFixture hold(int worker) {
     KnownWorker known = registry.worker(peer(worker));
     Slot used = new Slot(JobSamples.reservation(worker), JobSamples.SLOT_ORIGIN);
-    known.credit().succeeded(used, JobSamples.usage(content("result")));
+    known.credit().succeeded(used, JobSamples.usage(content("result")), 0, false);
     return grant(known);
   }
 

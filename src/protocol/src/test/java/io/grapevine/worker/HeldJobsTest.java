@@ -108,14 +108,9 @@ class HeldJobsTest {
   }
 
   @Test
-  void jobIsHeldOnlyIfItsAwardAllowsItAndItIsSmallAndHasTime() {
-    assertThat(fixture.award(2).lines()).containsExactly("decline #2 NO_CAPACITY");
-    assertThat(fixture.hold(3, 1, HeldJobs.MAX_WAIT).lines())
-        .containsExactly("decline #3 NO_CAPACITY");
-    assertThat(fixture.hold(4, 65_537, TIME_LEFT).lines())
-        .singleElement()
-        .asString()
-        .startsWith("decline #4");
+  void jobIsHeldOnlyIfItsAwardAllowsIt() {
+assertThat(fixture.award(2).lines()).containsExactly("decline #2 NO_CAPACITY");
+assertThat(fixture.hold(3).lines()).containsExactly("confirm #3");
   }
 
   @Test

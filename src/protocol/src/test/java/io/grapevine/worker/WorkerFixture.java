@@ -147,9 +147,7 @@ final class WorkerFixture {
     return offers;
   }
 
-  WorkerFixture closed(int job) {
-    return send(new WorkerEvent.JobClosed(peer(REQUESTER), job(job)));
-  }
+
 
   // Awards
 
@@ -185,7 +183,7 @@ final class WorkerFixture {
     Assignment assignment = assign(REQUESTER, job, 1, ECHO);
     return send(
         new WorkerEvent.AwardReceived(
-            assignment, ECHO, 100, payloadSize, PAYLOAD.digest(), timeLeft, LEASE, null, true, 1));
+            assignment, ECHO, 100, payloadSize, PAYLOAD.digest(), timeLeft, LEASE, null, true, 1, Map.of()));
   }
 
   /** The assignment of an attempt on the latest bid. */
@@ -208,7 +206,7 @@ final class WorkerFixture {
         lease,
         null,
         false,
-        1);
+        1, Map.of());
   }
 
   /** The latest reservation; none if the worker did not bid. */

@@ -140,21 +140,25 @@ class WorkerRunTest {
   }
 
   @Test
-  void closedJobStopsTheRunOfALostRequester() {
-    assertThat(WorkerFixture.running().lost(1).closed(1).lines()).containsExactly("stop #1");
-    assertThat(WorkerFixture.running().closed(1).lines())
-        .as("a connected requester cancels")
-        .isEmpty();
-    assertThat(WorkerFixture.running().lost(1).closed(2).lines()).as("another job").isEmpty();
+  void resultOfALostRequesterIsCheckedUntilItIsCancelled() {
+for (WorkerFixture lost : List.of(WorkerFixture.running().lost(1).completed(1), WorkerFixture.running().completed(1).lost(1))) {
+assertThat(lost.after(OpenAttempt.CHECK_PAUSE).lines()).contains("check #1");
+assertThat(lost.after(OpenAttempt.CHECK_PAUSE).lines()).contains("check #1");
+assertThat(lost.cancelled(1).worker.isIdle()).isTrue();
+assertThat(lost.award(1).lines()).containsExactly("decline #1 ALREADY_ENDED"); }
   }
 
   @Test
-  void closedJobRemovesTheResultOfALostRequester() {
-    WorkerFixture lost = WorkerFixture.running().lost(1).completed(1).closed(1);
-    assertThat(lost.award(1).lines()).containsExactly("decline #1 ALREADY_ENDED");
-    assertThat(WorkerFixture.running().completed(1).closed(1).award(1).lines())
-        .as("a connected requester is about to acknowledge it")
-        .containsExactly("confirm #1", "result #1");
+  void oldResultIsCheckedLessOften() {
+WorkerFixture lost = WorkerFixture.running().lost(1).completed(1).after(Duration.ofSeconds(80));
+assertThat(lost.after(Duration.ofSeconds(12)).lines()).doesNotContain("check #1");
+assertThat(lost.after(Duration.ofSeconds(1)).lines()).contains("check #1");
+  }
+
+  @Test
+  void resultOfAConnectedRequesterIsNotChecked() {
+WorkerFixture back = WorkerFixture.running().lost(1).completed(1).award(1);
+assertThat(back.after(OpenAttempt.CHECK_PAUSE).lines()).doesNotContain("check #1");
   }
 
   // Results
@@ -249,7 +253,7 @@ class WorkerRunTest {
     assertThat(fixture.cancelled(1).effects()).isEmpty();
     assertThat(fixture.lost(1).effects()).isEmpty();
     assertThat(fixture.acknowledged(1).effects()).isEmpty();
-    assertThat(fixture.closed(1).effects()).isEmpty();
+    
     assertThat(fixture.after(Duration.ofDays(1)).effects()).isEmpty();
     assertThat(fixture.worker.nextDeadline()).isEmpty();
   }

@@ -346,6 +346,6 @@ class PeerCoordinationWorkerTest {
         Duration.ofSeconds(5),
         null,
         false,
-        1);
+        1, Map.of());
   }
 }

@@ -4,6 +4,7 @@ import io.grapevine.membership.Rights;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Map;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.AwardCredential;
 import io.grapevine.job.AwardToken;
@@ -176,10 +177,10 @@ class ProtocolVectorsTest {
             "alice",
             false,
             false,
-            0);
+            0, 0, Map.of());
     byte[] content = PAYLOAD.bytes().array();
     work("award", award, new byte[0]);
-    work("confirmation", new WorkMessage.Confirmation(false), new byte[0]);
+    work("confirmation", new WorkMessage.Confirmation(false, 0), new byte[0]);
     work("payload", new WorkMessage.Payload(PAYLOAD.mediaType(), PAYLOAD.size(), null), content);
     stream("heartbeat", frame(NO_RECEIPTS), new byte[0]);
     work(
@@ -194,7 +195,7 @@ class ProtocolVectorsTest {
     vectors.put("receipt", HEX.formatHex(receipt.envelope().array()));
     stream(
         "confirmationAndResult",
-        frame(receipt.envelope(), new WorkMessage.Confirmation(false), result),
+        frame(receipt.envelope(), new WorkMessage.Confirmation(false, 0), result),
         content);
   }
 

@@ -37,7 +37,7 @@ class EchoHandlerTest {
   }
 
   private void start(Content payload, Duration limit) {
-    runner.start(new StartRun(Runs.assignment(1), ECHO, payload, limit, null, 1), heard);
+    runner.start(new StartRun(Runs.assignment(1), ECHO, payload, limit, null, 1, Map.of()), heard);
   }
 
   private Failure failureOf(String payload, Duration limit) throws InterruptedException {
