@@ -30,7 +30,7 @@ class BidReceiverTest {
       new BidReceiver(
           new NetworkContext(
               network,
-              new NetworkConfig(PeerSettings.spool(), Set.of(FRIEND), Networks.NO_GUESTS),
+              new NetworkConfig(PeerSettings.spool(), Set.of(FRIEND), Networks.NO_GUESTS, true),
               events,
               new NetworkObserver() {
                 @Override

@@ -22,7 +22,7 @@ public interface Networks {
   /** The limits of a peer without settings. */
   Membership OPEN = Membership.unlisted(KeyPair.fromSeed(new byte[32]), List.of());
   Guests NO_GUESTS = new Guests(KeyPair.fromSeed(new byte[32]).peerId(), OPEN, Set.of(), null);
-  NetworkConfig CONFIG = new NetworkConfig(PeerSettings.spool(), Set.of(), NO_GUESTS);
+  NetworkConfig CONFIG = new NetworkConfig(PeerSettings.spool(), Set.of(), NO_GUESTS, true);
 
   /** On the own stack. */
   Networks OWN = () -> own(KeyPair.generate(new SecureRandom()));

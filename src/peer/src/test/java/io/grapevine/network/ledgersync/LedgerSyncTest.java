@@ -227,18 +227,10 @@ class LedgerSyncTest {
   }
 
   @Test
-  void ledgerThatIsNotServedCannotBeFetched() throws Exception {
-    heard(theirs, 3, Instant.now());
-    try (LedgerSync sync = LedgerSync.start(neighbour, theirs, _ -> false, CLOCK, NetworkObserver.NONE)) {
-      away.host()
-          .connect(neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(5));
-      LedgerClient client = new LedgerClient(away, own, CLOCK, Duration.ofSeconds(30));
-      assertThatThrownBy(() -> client.fetch(neighbour.host().peerId(), DAY))
-          .isInstanceOf(IOException.class);
-      sync.serve();
-      client.fetch(neighbour.host().peerId(), DAY);
-      await().atMost(Duration.ofSeconds(30)).until(() -> own.stats().entries() == 3);
-    }
+  void guestCannotFetchTheLedger() throws Exception { heard(theirs, 3, Instant.now());
+try (LedgerSync _ = LedgerSync.start(neighbour, theirs, away.host().peerId()::equals, CLOCK, NetworkObserver.NONE)) {
+away.host().connect(neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(5));
+assertThatThrownBy(() -> client().fetch(neighbour.host().peerId(), DAY)).isInstanceOf(IOException.class); }
   }
 
   @Test
@@ -334,8 +326,6 @@ class LedgerSyncTest {
   }
 
   private static LedgerSync served(PeerNetwork network, OutcomeLedger ledger) {
-    LedgerSync sync = LedgerSync.start(network, ledger, _ -> false, CLOCK, NetworkObserver.NONE);
-    sync.serve();
-    return sync;
+    return LedgerSync.start(network, ledger, _ -> false, CLOCK, NetworkObserver.NONE);
   }
 }
