@@ -149,7 +149,8 @@ final class OutgoingFixture implements AutoCloseable {
             digest.finish(),
             usage);
     stream.send(new WorkMessage.Confirmation(false, 0));
-    stream.sendResult(result, receipt.envelope());
+    Bytes rest = result.bytes().slice(award.resultOffset(), result.size());
+stream.sendResult(Content.of(result.mediaType(), rest.array()), receipt.envelope());
   }
 
   /** Waits for the confirmation and the result of an attempt. */

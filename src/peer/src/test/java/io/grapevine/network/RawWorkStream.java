@@ -1,5 +1,8 @@
 package io.grapevine.network;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import java.io.SequenceInputStream;
+import java.io.InputStream;
 import io.grapevine.job.Content;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.libp2p.host.Stream;
@@ -104,6 +107,10 @@ final class RawWorkStream implements AutoCloseable {
   void reset() {
     stream.reset();
   }
+
+/** Leaves the beginning of a large content behind. A real reset would drop an unknown part of it. */
+static void breakAfter(Bytes beginning, Downloads.Rest download) throws IOException { InputStream broken = InputStream.nullInputStream(); broken.close();
+assertThatThrownBy(() -> download.read(new SequenceInputStream(beginning.stream(), broken), 1 << 20)).isInstanceOf(IOException.class); }
 
   @Override
   public void close() {

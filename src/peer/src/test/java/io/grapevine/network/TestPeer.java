@@ -62,11 +62,12 @@ public final class TestPeer implements AutoCloseable {
 
   private Runnable closeStore = () -> {};
 
-  private TestPeer(Networks networks, UnaryOperator<PeerComponentsBuilder> change)
-      throws IOException {
+  private TestPeer(Networks networks, UnaryOperator<PeerComponentsBuilder> change) throws IOException { this(networks, Networks.CONFIG, change); }
+
+private TestPeer(Networks networks, NetworkConfig config, UnaryOperator<PeerComponentsBuilder> change) throws IOException {
     network = networks.start();
     PeerNetwork watched = new PeerNetwork(network.host(), new WatchedGossip(), network.discovery());
-    exchange = new Libp2pJobNetwork(watched, Networks.CONFIG, new Complaints(), JobTracing.NONE);
+    exchange = new Libp2pJobNetwork(watched, config, new Complaints(), JobTracing.NONE);
     PeerComponentsBuilder setup =
         new PeerComponentsBuilder(exchange, new InMemoryJobJournal(), new EmptyCatalog());
     coordination =
@@ -93,7 +94,11 @@ public final class TestPeer implements AutoCloseable {
         networks, setup -> setup.worker(Settings.worker(runner.concurrency()).config(), runner));
   }
 
-  /** A worker that waits so long for its runs when it stops. */
+  /** A worker that echoes, and keeps no ledger. */
+static TestPeer mereWorker() throws IOException { ScriptedRunner runner = new ScriptedRunner(payload -> payload);
+return new TestPeer(Networks.OWN, new NetworkConfig(PeerSettings.spool(), Set.of(), Networks.NO_GUESTS, false), setup -> setup.worker(Settings.worker(runner.concurrency()).config(), runner)); }
+
+/** A worker that waits so long for its runs when it stops. */
   static TestPeer worker(Networks networks, ScriptedRunner.Script script, Duration drainLimit)
       throws IOException {
     ScriptedRunner runner = new ScriptedRunner(script);

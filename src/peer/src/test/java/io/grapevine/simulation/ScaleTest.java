@@ -40,4 +40,16 @@ class ScaleTest {
         .comparingOnlyFields("firstAward", "lastSeconds", "traffic.directBytes")
         .isEqualTo(ScaleRun.of(sizes, 30, Arrivals.LONE, 7));
   }
+
+  @Test
+  void messagesForEachJobOfABacklogDoNotGrowWithTheWorkers() { assertThat(messagesForEachJob(64)).isLessThan(1.05 * messagesForEachJob(3));
+  }
+
+/** Counts what the requester sends and receives, with a copy of each offer for each worker. */
+private double messagesForEachJob(int workers) { MeteredLinks links = new MeteredLinks(sizes, 1, workers + 1); SpreadWorld world = new SpreadWorld(1, links);
+SpreadWorld.Requester requester = world.requester(); int jobs = 40 * workers;
+for (int count = 0; count < workers; count++) { world.machine(2, 1); }
+for (int count = 0; count < jobs; count++) { requester.submit(1); }
+world.untilDone(); double each = (double) (links.directMessages + links.offers * workers) / jobs;
+System.out.printf("Messages for each job among %d workers: %.2f%n", workers, each); return each; }
 }

@@ -52,7 +52,10 @@ final class Simulation {
   /** Timers are late, and what happens counts when it is written. */
   private static final Duration TIMER_SLACK = Duration.ofMillis(90);
 
-  private static final int POISON_EVERY = 7;
+  /** Neither travels with its award, and a worker would keep the second one on its disk. */
+private static final List<Content> LARGE = List.of(Content.of("text/plain", new byte[70_000]), Content.of("text/plain", new byte[140_000]));
+
+private static final int POISON_EVERY = 7;
   private static final double LOSS_OF_DISK = 0.1;
 
   /** Time in which jobs end that are past theirs when a store works again. */
@@ -72,6 +75,9 @@ final class Simulation {
   private final List<SimulatedPeer> requesters = new ArrayList<>();
   private final Duration slack;
 
+/** A limit that leaves room for several payloads. */
+private final int maxBytes;
+
   /** Whether jobs may end late, because a store failed. */
   private final boolean harmsStores;
 
@@ -89,6 +95,9 @@ final class Simulation {
     hasSickMachines = Math.floorMod(seed, 4) >= 2;
     world = new World(random, FaultRates.any(random), transcript);
     network = new Network(world);
+boolean hasSlowLinks = Math.floorMod(seed, 5) == 3;
+network.nanosPerByte = hasSlowLinks ? random.nextLong(100, 3_000) : 0;
+maxBytes = hasSlowLinks ? 1 << 20 : 1_000;
     // A job may be on its way to the store at its deadline. It is then claimed, and concluded.
     slack = TIMER_SLACK.plusMillis(3 * world.faults().commitMillis());
     harmsStores = world.faults().harmStores();
@@ -432,7 +441,7 @@ final class Simulation {
     return Settings.worker(types(1 + random.nextInt(4)))
         .reservation(world.between(300, 4_000))
         .requesters(allowed)
-        .maxPayloadSize(random.nextInt(8) == 0 ? 1 : 1_000)
+        .maxPayloadSize(random.nextInt(8) == 0 ? 1 : maxBytes)
         .resultRetention(world.between(500, 10_000))
         .maxResults(1 + random.nextInt(5))
         .maxResultsDisk(random.nextBoolean() ? 0 : 150)
@@ -458,7 +467,7 @@ final class Simulation {
         world.between(300, 3_000),
         random.nextBoolean() ? ReconnectPolicy.defaults() : anyReattachment(),
         small
-            ? new JobQueueLimits(1 + random.nextInt(3), 1_000, 1 + random.nextInt(3), 500)
+            ? new JobQueueLimits(1 + random.nextInt(3), maxBytes, 1 + random.nextInt(3), maxBytes / 2)
             : Settings.queue(),
         true,
         random.nextInt(8) == 0 ? 5 : 10_000);
@@ -523,7 +532,7 @@ final class Simulation {
 
   private JobSpec spec(WorkType type, Duration timeout, int maxAttempts, Delivery delivery) {
     JobId id = world.nextJob();
-    Content payload = JobSamples.content("payload of " + id);
+    Content payload = network.nanosPerByte > 0 && random.nextBoolean() ? LARGE.get(random.nextInt(LARGE.size())) : JobSamples.content("payload of " + id);
     return new JobSpec(
         id,
         type,

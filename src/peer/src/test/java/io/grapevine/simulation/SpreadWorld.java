@@ -175,6 +175,10 @@ final class SpreadWorld {
     final Map<JobId, Instant> ends = new LinkedHashMap<>();
 
     String client = "a client";
+
+/** The least size of the next payloads. */
+int payloadSize;
+
     int awards;
     int offers;
     private boolean isWatching;
@@ -193,7 +197,7 @@ final class SpreadWorld {
 
     /** Submits a job that takes so long on one core of speed 1. */
     JobId submit(WorkType type, double seconds, JobOptions options) {
-      Content payload = JobSamples.content(Double.toString(seconds));
+      Content payload = JobSamples.content(seconds + " ".repeat(payloadSize));
       JobId job = nextJob();
       JobSpec spec =
           new JobSpec(
@@ -256,10 +260,7 @@ final class SpreadWorld {
         }
         case SchedulerEffect.SendPayload(AttemptId attempt, Content payload) -> {
           Machine worker = requireNonNull(workers.get(attempt));
-          worker.tell(
-              id,
-              new WorkerEvent.PayloadReceived(
-                  requireNonNull(worker.assignments.get(attempt)), payload));
+          worker.download(requireNonNull(worker.assignments.get(attempt)), payload);
         }
         case SchedulerEffect.AcknowledgeResult(AttemptId attempt) -> {
           Machine worker = requireNonNull(workers.remove(attempt));
@@ -388,6 +389,11 @@ final class SpreadWorld {
     /** The way of a message to it. */
     Duration trip = TRIP;
 
+final Direction down = new Direction(); final Direction up = new Direction();
+
+/** The result of each job. */
+Content output = JobSamples.content("done");
+
     private Machine(PeerId id, int processors, int cores, double speed, WorkType... types) {
       this.id = id;
       this.cores = cores;
@@ -442,7 +448,11 @@ final class SpreadWorld {
       }
     }
 
-    /** A message of a requester arrives. */
+    private void download(Assignment of, Content payload) { down.carry(payload, () -> tell(of.requester(), new WorkerEvent.PayloadArriving(of)), () -> tell(of.requester(), new WorkerEvent.PayloadReceived(of, payload))); }
+
+private void upload(Assignment to, AttemptEvent.ResultReceived done) { up.carry(done.result(), () -> news(to, new AttemptEvent.HeartbeatReceived(to.attempt(), null)), () -> news(to, done)); }
+
+/** A message of a requester arrives. */
     private void tell(PeerId requester, WorkerEvent event) {
       after(trip.plus(links.delay(requester, id, now)), () -> handle(event));
     }
@@ -474,9 +484,7 @@ final class SpreadWorld {
                 Content result,
                 Usage usage,
                 Duration slotFor) ->
-            news(
-                to,
-                new AttemptEvent.ResultReceived(
+            upload(to, new AttemptEvent.ResultReceived(
                     to.attempt(),
                     result,
                     new Receipt(
@@ -545,9 +553,9 @@ final class SpreadWorld {
           (assignment, run) -> {
             if (run.left <= 0) {
               done++;
-              Content result = JobSamples.content("done");
-              Usage usage = new Usage(Duration.between(run.begun, now), 0, result.size());
-              ends.add(new WorkerEvent.RunCompleted(assignment, result, usage));
+              
+              Usage usage = new Usage(Duration.between(run.begun, now), run.payloadSize, output.size());
+              ends.add(new WorkerEvent.RunCompleted(assignment, output, usage));
             }
           });
       ends.forEach(end -> runs.remove(end.assignment()));
@@ -556,13 +564,23 @@ final class SpreadWorld {
     }
   }
 
-  /** A job that runs. */
+  /** One direction of a machine's link, which carries one content after the other. */
+final class Direction { long nanosPerByte; private Instant freeAt = START;
+
+private void carry(Content content, Runnable eachSecond, Runnable arrival) {
+if (nanosPerByte == 0) { arrival.run(); return; }
+freeAt = (freeAt.isAfter(now) ? freeAt : now).plusNanos(nanosPerByte * content.size());
+Duration time = Duration.between(now, freeAt);
+for (long second = 0; second < time.toSeconds(); second++) { after(Duration.ofSeconds(second), eachSecond); }
+after(time, arrival); } }
+
+/** A job that runs. */
   private final class Run {
     private final Instant begun = now;
-    private double left;
+    private final long payloadSize; private double left;
 
     Run(Content payload) {
-      left = Double.parseDouble(payload.bytes().text());
+      payloadSize = payload.size(); left = Double.parseDouble(payload.bytes().slice(0, 32).text());
     }
   }
 }

@@ -14,7 +14,7 @@ public final class Runners {
 
   /** With the usual limits. */
   public static HandlerRunner of(HandlerCatalog catalog, Map<WorkType, Integer> concurrency) {
-    return of(catalog, concurrency, RunnerConfig.of(PeerSettings.spool()));
+    return of(catalog, concurrency, RunnerConfig.of(PeerSettings.spool(), 2));
   }
 
   public static HandlerRunner of(

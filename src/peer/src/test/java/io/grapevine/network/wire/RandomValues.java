@@ -176,7 +176,7 @@ public final class RandomValues {
   WorkMessage workMessage() {
     return switch (random.nextInt(13)) {
       case 0 -> award();
-      case 1 -> new WorkMessage.Confirmation(random.nextBoolean(), 0);
+      case 1 -> new WorkMessage.Confirmation(random.nextBoolean(), random.nextLong(1L << 33));
       case 2 -> new WorkMessage.Decline(constant(DeclineReason.class), text(200));
       case 3 ->
           new WorkMessage.Payload(
@@ -281,7 +281,7 @@ public final class RandomValues {
         random.nextBoolean() ? null : ascii(1, 128),
         random.nextBoolean(),
         random.nextBoolean(),
-        0, 0, Map.of());
+        0, random.nextLong(1L << 33), Map.of("tenant", "t" + random.nextInt(9)));
   }
 
   private TraceParent trace() {

@@ -32,7 +32,8 @@ abstract class DatabaseContract {
   private static final String INSERT =
       "INSERT INTO job_keys (name, fingerprint, job, client, submitted_at) VALUES (?, ?, ?, '', 0)";
   private static final String RENAME = "UPDATE job_keys SET name = ? WHERE name = ?";
-  private static final String DELETE = "DELETE FROM job_keys WHERE name = ?";
+  private static final String FIND = "SELECT name FROM job_keys WHERE name = ?";
+private static final String DELETE = "DELETE FROM job_keys WHERE name = ?";
 
   private final Database database = Database.open(DatabaseConfig.of(url()));
 
@@ -309,6 +310,23 @@ abstract class DatabaseContract {
     database.writer().close();
     assertThat(all).allMatch(done -> done.isDone() && !done.isCompletedExceptionally());
     assertThat(database.writer().submit(key("late"))).isCompletedExceptionally();
+  }
+
+  @Test
+  void deferredQueriesRunOnceAndBeforeTheNextStatement() { database.writer().submit(key("a")).join(); List<String> missing = new ArrayList<>();
+database.writer().submit(rows -> { for (String name : List.of("b", "c", "b", "d", "e", "a")) { rows.defer(FIND, () -> missing.add(name), name); }
+assertThat(rows.execute(RENAME, "e", "a")).isOne();
+rows.defer(FIND, () -> missing.add("f"), "f");
+assertThat(rows.query(FIND, (row, _) -> String.valueOf(row.getString(1)), "e")).containsExactly("e"); }).join();
+assertThat(missing).containsExactly("b", "c", "d", "e", "f");
+  }
+
+  @Test
+  void deferredQueryThatThrowsRollsItsWriteBackWhateverFollows() { database.writer().submit(key("a")).join();
+for (Write next : List.<Write>of(_ -> {}, key("b"), rows -> rows.execute(DELETE, "a"))) {
+var done = database.writer().submit(rows -> { rows.defer(FIND, () -> { throw new IllegalStateException("fenced"); }, "absent"); next.addTo(rows); });
+assertThatThrownBy(done::join).hasRootCauseMessage("fenced"); }
+database.writer().submit(key("c")).join(); assertThat(names()).containsExactly("a", "c");
   }
 
   private List<String> names() {
