@@ -23,7 +23,7 @@ export function show({ element, parameters: filters, signal }) {
   const list = new VirtualList('Outcomes', row, () => cursor && read(cursor), signal);
   render(element,
     heading('Outcomes'),
-    h('p', { class: 'quiet' }, 'The outcomes of all jobs in the network that this peer received.'));
+    h('p', { class: 'quiet' }, 'The outcomes of all jobs in the network that this peer received. A peer that is only a worker receives none by default.'));
   const choices = h('div', { class: 'filters' });
   const drawChoices = () => render(choices,
     choice('Status', filters.status, OUTCOMES.map(name => [name, STATUS_TEXT[name]]), change('status')),

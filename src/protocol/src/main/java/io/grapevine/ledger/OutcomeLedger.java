@@ -25,10 +25,7 @@ public interface OutcomeLedger extends AutoCloseable {
    */
   void append(OutcomeEnvelope envelope, Instant receivedAt);
 
-  /** Whether such an outcome is stored. The ledger of a mere worker keeps only its own. */
-  default boolean keeps(Outcome outcome) {
-    return true;
-  }
+  
 
   /** Whether this very envelope was appended lately, so that it need not be checked again. */
   boolean hasSeen(Bytes envelope);

@@ -180,7 +180,8 @@ class DeploymentTest {
     assertThat(reached).as("the REST API was reached").isFalse();
     var outcome =
         guest.journal().find(ClientViews.internal(ofGuest)).map(Job::outcome).orElseThrow();
-    assertThat(peer.ledger().keeps(outcome)).isFalse();
+    assertThat(peer.limits().guests().isGuest(outcome.requester())).isTrue();
+    assertThat(peer.ledger().find(outcome.requester(), outcome.job())).isEmpty();
   }
 
   @Test

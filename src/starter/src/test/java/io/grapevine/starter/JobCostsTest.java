@@ -1,5 +1,6 @@
 package io.grapevine.starter;
 
+import io.grapevine.network.Topics;
 import io.grapevine.membership.Rights;
 import static io.grapevine.starter.TestApplications.PATIENCE;
 import static java.util.Objects.requireNonNull;
@@ -196,18 +197,12 @@ class JobCostsTest {
   }
 
   @Test
-  void mereWorkerStoresOnlyOutcomesThatNameIt() throws Exception {
-    var unserved =
-        new JobRequest(new WorkType("unserved"), ECHO.payload(), JobOptions.DEFAULTS, "ada", null);
-    runAlone();
-    Job cancelled = ((Submission.Accepted) requester.coordination().submit(unserved)).job();
-    requester.coordination().cancel(cancelled.id(), "not needed");
-    await().atMost(PATIENCE).until(() -> hasOutcome(requester, cancelled));
+  void mereWorkerNeitherHearsNorFetchesOutcomes() throws Exception {
+    Job job = runAlone();
 
-    Job later = runAlone();
-
-    await().atMost(PATIENCE).until(() -> hasOutcome(worker, later));
-    assertThat(hasOutcome(worker, cancelled)).isFalse();
+    assertThat(requester.network().gossip().subscribers(Topics.OUTCOMES)).isEmpty();
+    assertThat(worker.ledgerSync()).isNull();
+    assertThat(hasOutcome(worker, job)).isFalse();
   }
 
   /** Runs one job, and waits until its outcome is in the requester's ledger. */

@@ -154,10 +154,7 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
     queue.add(new Received(envelope, receivedAt));
   }
 
-  @Override
-  public boolean keeps(Outcome outcome) {
-    return isKept.test(outcome);
-  }
+
 
   private static int heapSize(OutcomeEnvelope envelope) {
     return envelope.signed().heapSize() + OUTCOME_BYTES * envelope.outcomes().size();
@@ -280,7 +277,7 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
     List<LedgerEntry> entries = new ArrayList<>();
     for (int place = 0; place < outcomes.size(); place++) {
       Outcome outcome = outcomes.get(place);
-      if (!keeps(outcome) || found.unread().contains(outcome.job())) {
+      if (!isKept.test(outcome) || found.unread().contains(outcome.job())) {
         continue;
       }
       Outcome first = known.putIfAbsent(new Key(requester, outcome.job()), outcome);
