@@ -125,6 +125,11 @@
             </execution>
           </executions>
         </plugin>
+        <plugin>
+          <!-- Generated code refuses an older runtime, so this is the oldest version that a supported Spring Boot manages (4.1.0). -->
+          <groupId>io.github.ascopes</groupId><artifactId>protobuf-maven-plugin</artifactId>
+          <configuration><protoc>4.34.2</protoc></configuration>
+        </plugin>
         <plugin><groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>3.12.0</version></plugin>
         <plugin>
           <!-- ./mvnw spring-boot:run compiles each module, and starts only app. -->
