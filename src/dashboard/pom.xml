@@ -49,7 +49,7 @@
               <overWriteReleases>true</overWriteReleases><overWriteSnapshots>true</overWriteSnapshots>
               <!-- What ServiceClassLoader takes from the application, and what only the peer uses. -->
               <excludeGroupIds>org.slf4j,ch.qos.logback,org.apache.logging,tools.jackson.core,com.google.protobuf,org.bouncycastle,org.xerial,org.postgresql,com.zaxxer</excludeGroupIds>
-              <excludeArtifactIds>grapevine-libp2p,grapevine-protocol,grapevine-peer,grapevine-spring-boot-starter,jackson-annotations,spring-jdbc,spring-tx</excludeArtifactIds>
+              <excludeArtifactIds>grapevine-libp2p,grapevine-protocol,grapevine-peer,grapevine-spring-boot-starter,spring-jdbc,spring-tx</excludeArtifactIds>
             </configuration>
           </execution>
         </executions>

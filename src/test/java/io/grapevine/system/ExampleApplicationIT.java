@@ -1,5 +1,7 @@
 package io.grapevine.system;
 
+import org.springframework.boot.SpringBootVersion;
+import org.junit.jupiter.params.provider.MethodSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -189,15 +191,18 @@ class ExampleApplicationIT {
     return Files.readAllLines(project.resolve("report.txt"));
   }
 
-  @Test
-  void dashboardShowsTheApplicationsJobsAndInvitesWithItsOwnKeyPageAndJson() throws Exception {
+  /** The oldest supported Spring Boot, the one with the oldest protobuf, and that of this build. */
+static List<String> bootVersions() { return List.of("4.0.0", "4.1.0", String.valueOf(SpringBootVersion.getVersion())); }
+
+@ParameterizedTest @MethodSource("bootVersions") void dashboardShowsTheApplicationsJobsAndInvitesWithItsOwnKeyPageAndJson(String boot) throws Exception {
     copySources("opinionated");
-    runMaven(withDashboard(pom("starter-webmvc", "starter-security", "starter-flyway")));
+    runMaven(withDashboard(pom("starter-webmvc", "starter-security", "starter-flyway")).replaceFirst("<version>[^<]*", "<version>" + boot));
     start("--grapevine.dashboard.port=0");
     assertThat(order("apples", 3).body()).isEqualTo("{\"total_cents\":120}");
 
-    Matcher line =
-        Pattern.compile("dashboard is at http://127.0.0.1:(\\d+)/.*in the file (.*)")
+    assertThat(Files.readString(log())).contains("(v" + boot + ")");
+
+Matcher line = Pattern.compile("dashboard is at http://127.0.0.1:(\\d+)/.*in the file (.*)")
             .matcher(Files.readString(log()));
     assertThat(line.find()).isTrue();
     port = Integer.parseInt(line.group(1));
@@ -208,7 +213,13 @@ class ExampleApplicationIT {
     assertThat(call("GET", "jobs", key)).contains("\"shop\"", "submittedAt");
     assertThat(call("POST", "session/links", key)).contains("#login=");
     assertThat(call("POST", "network/invitations", key)).contains("\"line\"");
-  }
+// A large job is parsed with other parts of Jackson than a small one.
+for (int size : List.of(1, 3 << 20)) {
+String job = "{\"type\":\"echo\",\"payload\":\"%s\"}".formatted("x".repeat(size));
+HttpRequest submission = request("/api/v1/jobs").headers("Authorization", "Bearer " + key, "Content-Type", "application/json").POST(BodyPublishers.ofString(job)).build();
+assertThat(HTTP.send(submission, BodyHandlers.discarding()).statusCode()).isEqualTo(202);
+}
+}
 
   private String call(String method, String path, String key) throws Exception {
     return HTTP.send(

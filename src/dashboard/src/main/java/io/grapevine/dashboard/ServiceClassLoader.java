@@ -1,5 +1,6 @@
 package io.grapevine.dashboard;
 
+import org.springframework.util.ClassUtils;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URL;
@@ -25,7 +26,7 @@ final class ServiceClassLoader extends URLClassLoader {
   private static final List<String> SHARED =
       List.of(
           "io.grapevine.",
-          "com.fasterxml.jackson.annotation.",
+          
           "com.google.protobuf.",
           "org.slf4j.",
           "org.springframework.dao.",
@@ -33,8 +34,10 @@ final class ServiceClassLoader extends URLClassLoader {
           "tools.jackson.core.",
           "tools.jackson.databind.");
 
-  static {
-    registerAsParallelCapable();
+  /** These are shared too, but the service's libraries need a few that an older Spring Boot does not bring. Only those come from the nested jar. */
+private static final String ANNOTATIONS = "com.fasterxml.jackson.annotation.";
+
+static { registerAsParallelCapable();
   }
 
   private final Path directory;
@@ -58,8 +61,8 @@ final class ServiceClassLoader extends URLClassLoader {
 
   @Override
   protected Class<?> findClass(String name) throws ClassNotFoundException {
-    try {
-      return super.findClass(name);
+    if (name.startsWith(ANNOTATIONS) && ClassUtils.isPresent(name, APPLICATION)) { return APPLICATION.loadClass(name); }
+try { return super.findClass(name);
     } catch (ClassNotFoundException absent) {
       if (isShared(name)) {
         return APPLICATION.loadClass(name);

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.JsonText;
-import java.io.Writer;
 import java.util.Set;
 import java.util.function.Function;
 import tools.jackson.core.JsonParser;
@@ -131,7 +130,7 @@ final class LargeJson {
       weight += token.isScalarValue() ? VALUE_BYTES : token.isStructEnd() ? 0 : CONTAINER_BYTES;
       // The parser finds the end of a string only by reading it, so read and discard it.
       if (token == JsonToken.VALUE_STRING) {
-        parser.readString(Writer.nullWriter());
+        JsonText.skipString(parser);
       }
       long length = parser.currentLocation().getCharOffset() - position;
       position += length;

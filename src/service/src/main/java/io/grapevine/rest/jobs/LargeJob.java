@@ -9,7 +9,6 @@ import io.grapevine.limits.HeapBudget;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
-import java.io.Writer;
 import java.nio.charset.CharacterCodingException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -62,7 +61,7 @@ record LargeJob(Bytes options, Bytes payload) {
         parser.skipChildren();
         if (isPayload) {
           if (value == JsonToken.VALUE_STRING) {
-            parser.readString(Writer.nullWriter());
+            JsonText.skipString(parser);
           }
           start = place;
           end = parser.currentLocation().getCharOffset();
