@@ -1,5 +1,6 @@
 package io.grapevine.system;
 
+import io.grapevine.storage.sql.TestPostgres;
 import org.springframework.boot.SpringBootVersion;
 import org.junit.jupiter.params.provider.MethodSource;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -163,8 +164,21 @@ class ExampleApplicationIT {
         .doesNotContain("Tomcat", "ERROR", "NoClassDefFoundError");
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"starter", "starter-webmvc,starter-restclient,starter-actuator"})
+  @Test void applicationOnPostgresCanExcludeSqlite() throws Exception {
+String store = "--grapevine.storage.url=" + TestPostgres.freshUrl();
+copySources(null);
+String exclusion = "<exclusions><exclusion><groupId>org.xerial</groupId><artifactId>sqlite-jdbc</artifactId></exclusion></exclusions>";
+runMaven(withDashboard(pom("starter-webmvc")).replace(VERSION + "</version>", VERSION + "</version>" + exclusion));
+// With the driver, the start would look for unfinished jobs in this file.
+Files.createFile(Files.createDirectories(project.resolve("grapevine-data/1")).resolve("grapevine.db"));
+
+start(store, "--grapevine.dashboard.port=0", "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0");
+
+assertThat(order("apples", 3).body()).isEqualTo("{\"totalCents\":120}");
+assertThat(entries(project.resolve("target/shop.jar"))).noneMatch(it -> it.contains("sqlite"));
+}
+
+@ParameterizedTest @ValueSource(strings = {"starter", "starter-webmvc,starter-restclient,starter-actuator"})
   void autoConfigurationIsTheSameWithAndWithoutStarterAndDashboard(String starters)
       throws Exception {
     FileSystemUtils.copyRecursively(VARIANTS.resolve("report"), project);

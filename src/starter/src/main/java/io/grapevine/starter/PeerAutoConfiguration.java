@@ -114,7 +114,7 @@ public class PeerAutoConfiguration {
       }
       Path file =
           embedded == null ? Path.of(StorageProperties.DEFAULT_FILE) : embedded.sqliteFile();
-      if (store.isShared() && Files.exists(file)) {
+      if (store.isShared() && Files.exists(file) && Database.hasSqlite()) {
         SqliteFile.warnIfLeftBehind(file.toAbsolutePath());
       }
       return store;
