@@ -104,6 +104,7 @@ public enum GrapevineMeter {
   LISTENER_FAILURES(COUNTER, "Exceptions in meters and logs"),
   WORKER_SLOTS(GAUGE, "Attempts that can run at once"),
   WORKER_RUNNING(GAUGE, "Attempts that run"),
+  WORKER_STUCK(GAUGE, "Handlers that have ignored their interrupt, and still hold a slot"),
   WORKER_RESERVED(GAUGE, "Slots reserved for bids"),
   WORKER_RESERVATIONS(COUNTER, "Slots that were reserved for a bid"),
   WORKER_RELEASES(COUNTER, "Slots that were reserved for a requester and not used in time"),

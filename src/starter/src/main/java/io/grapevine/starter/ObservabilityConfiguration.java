@@ -1,5 +1,6 @@
 package io.grapevine.starter;
 
+import static io.grapevine.observability.GrapevineMeter.WORKER_STUCK;
 import static io.grapevine.observability.GrapevineMeter.JOBS_DEAD_DELETED_EARLY;
 import static io.grapevine.observability.GrapevineMeter.STORE_COMMITS;
 import static io.grapevine.observability.GrapevineMeter.STORE_WRITES;
@@ -99,7 +100,9 @@ class ObservabilityConfiguration {
     }
 
     @Bean
-    MeterBinder grapevineHostGauges(Peer peer) {
+    MeterBinder grapevineStuckGauge(Peer peer) { return registry -> WORKER_STUCK.gauge(registry, peer.coordination()::stuckThreads); }
+
+@Bean MeterBinder grapevineHostGauges(Peer peer) {
       return HostGauges.of(peer.host());
     }
 

@@ -606,6 +606,11 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     return components.runner().offDuty();
   }
 
+  /** The number of handlers that have ignored their interrupt and still run. */
+  public int stuckThreads() {
+    return components.runner().stuckThreads();
+  }
+
   @Override
   public int pause(Duration length) throws IOException {
     int running = worker.load().running();
