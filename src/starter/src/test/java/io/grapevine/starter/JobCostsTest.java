@@ -1,6 +1,10 @@
 package io.grapevine.starter;
 
+<<<<<<< HEAD
 import io.grapevine.network.Topics;
+=======
+import io.grapevine.client.JobHandler;
+>>>>>>> 6a5004a3 (Test slow handlers, schedules, subclasses, interceptors and events in the starter)
 import io.grapevine.membership.Rights;
 import static io.grapevine.starter.TestApplications.PATIENCE;
 import static java.util.Objects.requireNonNull;
@@ -60,9 +64,9 @@ import org.springframework.context.annotation.Primary;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class JobCostsTest {
   private static final int JOBS = BulkSubmission.MAX_JOBS;
-  private static final JobRequest ECHO =
+  private static final JobRequest INCREMENT =
       new JobRequest(
-          new WorkType("echo"), WorkResult.json(1).content(), JobOptions.DEFAULTS, "ada", null);
+          new WorkType("increment"), WorkResult.json(1).content(), JobOptions.DEFAULTS, "ada", null);
 
   private final TestApplications applications = new TestApplications();
   private Peer requester;
@@ -102,7 +106,7 @@ class JobCostsTest {
     atRequester = first.getBean(Counter.class);
     String invitation =
         "grapevine.network.invitation=" + first.getBean(Membership.class).invite(Rights.parse(",echo")).toLine();
-    var second = applications.start(settings(data, "worker", invitation), Counted.class);
+    var second = applications.start(settings(data, "worker", invitation), Counted.class, Handler.class);
     worker = second.getBean(Peer.class);
     atWorker = second.getBean(Counter.class);
   }
@@ -173,7 +177,7 @@ class JobCostsTest {
 
     var bulk =
         (BulkSubmission.Accepted)
-            requester.coordination().submitAll(Collections.nCopies(JOBS, ECHO));
+            requester.coordination().submitAll(Collections.nCopies(JOBS, INCREMENT));
     for (Job job : bulk.jobs()) {
       awaitSuccess(job);
     }
@@ -197,8 +201,18 @@ class JobCostsTest {
   }
 
   @Test
+<<<<<<< HEAD
   void mereWorkerNeitherHearsNorFetchesOutcomes() throws Exception {
     Job job = runAlone();
+=======
+  void mereWorkerStoresOnlyOutcomesThatNameIt() throws Exception {
+    var unserved =
+        new JobRequest(new WorkType("unserved"), INCREMENT.payload(), JobOptions.DEFAULTS, "ada", null);
+    runAlone();
+    Job cancelled = ((Submission.Accepted) requester.coordination().submit(unserved)).job();
+    requester.coordination().cancel(cancelled.id(), "not needed");
+    await().atMost(PATIENCE).until(() -> hasOutcome(requester, cancelled));
+>>>>>>> 6a5004a3 (Test slow handlers, schedules, subclasses, interceptors and events in the starter)
 
     assertThat(requester.network().gossip().subscribers(Topics.OUTCOMES)).isEmpty();
     assertThat(worker.ledgerSync()).isNull();
@@ -207,7 +221,7 @@ class JobCostsTest {
 
   /** Runs one job, and waits until its outcome is in the requester's ledger. */
   private Job runAlone() throws InterruptedException {
-    Job job = ((Submission.Accepted) requester.coordination().submit(ECHO)).job();
+    Job job = ((Submission.Accepted) requester.coordination().submit(INCREMENT)).job();
     awaitSuccess(job);
     await()
         .atMost(PATIENCE)
@@ -226,7 +240,10 @@ class JobCostsTest {
     return peer.ledger().find(requester.peerId(), job.id()).isPresent();
   }
 
-  /** Gives a peer a store and an observer that count. */
+  /** The built-in type echo would take a short cut that the jobs of applications do not have. */
+static class Handler { @JobHandler("increment") int increment(int number) { return number + 1; } }
+
+/** Gives a peer a store and an observer that count. */
   static class Counted {
     @Bean
     Counter counter() {
