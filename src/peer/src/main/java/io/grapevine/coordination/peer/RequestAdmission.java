@@ -1,5 +1,6 @@
 package io.grapevine.coordination.peer;
 
+import static java.util.Objects.requireNonNull;
 import static io.grapevine.limits.Comparables.min;
 import static java.util.Objects.requireNonNullElse;
 
@@ -175,7 +176,7 @@ final class RequestAdmission {
         : Optional.empty();
   }
 
-  /** All items of a valid batch have the same requirements, so the first one stands for them. */
+  
   private Optional<Submission> checkScheduling(JobOptions options) {
     Optional<String> option = schedulingOption(options);
     if (option.isPresent() && options.delivery() == Delivery.LIVE) {
