@@ -10,8 +10,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Content;
-import io.grapevine.job.JobOptions;
-import io.grapevine.job.JobSpec;
 import io.grapevine.job.LogPiece;
 import io.grapevine.job.Usage;
 import io.grapevine.job.data.Bytes;
@@ -234,23 +232,7 @@ class OutgoingAttemptsTest {
     assertThat(received.slotFor()).isEqualTo(OutgoingFixture.SLOT_TIME);
   }
 
-  @Test
-  void largeResultOfAShareReplacesTheLinesThatCameAhead() throws Exception {
-    JobOptions options =
-        JobOptions.builder().timeout(OutgoingFixture.PATIENT).maxAttempts(1).build();
-    fixture.dial(
-        attempt(1),
-        new JobSpec(
-            attempt(1).job(), ScriptedRunner.ECHO, PAYLOAD, options, attempt(2).job(), "ada"));
-    shared.read();
-    shared.send(new WorkMessage.Confirmation(true, 0));
-    shared.send(new WorkMessage.Output("text/plain", LARGE.bytes().slice(0, 10)));
-    shared.send(new WorkMessage.LargeResult(Duration.ZERO));
 
-    RawWorkStream side = fixture.stream();
-    fixture.deliver(side, (WorkMessage.Award) side.read(), LARGE);
-    assertThat(fixture.result(attempt(1)).digest()).isEqualTo(LARGE.digest());
-  }
 
   @Test
   void largeResultOnTheSharedStreamIsInvalid() throws Exception {

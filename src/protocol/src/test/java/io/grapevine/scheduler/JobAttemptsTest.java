@@ -174,7 +174,7 @@ class JobAttemptsTest {
   void jobFailsWhenDialsAreUsedUp() {
     JobFixture fixture = JobFixture.of(1, Delivery.AT_LEAST_ONCE);
     for (int dial = 1; dial <= AttemptBudget.MAX_UNCHARGED; dial++) {
-      fixture.award(dial).declined(dial, DeclineReason.NO_CAPACITY);
+      fixture.untilPatienceEnds().award(dial).declined(dial, DeclineReason.NO_CAPACITY);
     }
     assertThat(fixture.failure().code()).isEqualTo(FailureCode.ATTEMPTS_EXHAUSTED);
   }

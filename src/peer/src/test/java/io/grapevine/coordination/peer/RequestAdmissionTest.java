@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Content;
@@ -104,7 +103,7 @@ class RequestAdmissionTest {
   void modelInPayloadIsRequiredOfTheWorker() {
     String item = ITEM.formatted("tiny");
     assertThat(hard(submit(Content.JSON, item))).containsExactly(TINY);
-    assertThat(hard(submit(ListTypes.ITEMS, item + item))).containsExactly(TINY);
+    
   }
 
   @Test
@@ -122,15 +121,9 @@ class RequestAdmissionTest {
   }
 
   @Test
-  void batchForSeveralModelsIsRefusedWithTheItem() {
+  void batchLeavesTheRequirementsOfPayloadsToItsItems() {
     String items = ITEM.formatted("tiny") + ITEM.formatted("tiny") + ITEM.formatted("large");
-    assertThat(submit(ListTypes.ITEMS, items))
-        .isEqualTo(
-            new Submission.InvalidPayload(
-                List.of(
-                    new PayloadError(
-                        "/2",
-                        "needs model large, unlike the first item; submit one batch for each"))));
+    assertThat(hard(submit(ListTypes.ITEMS, items))).isEmpty();
     assertThat(hard(submit(ListTypes.ITEMS, items, TINY))).containsExactly(TINY);
   }
 

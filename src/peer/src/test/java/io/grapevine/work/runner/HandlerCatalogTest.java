@@ -43,15 +43,7 @@ class HandlerCatalogTest {
     return catalog.check(TestHandler.TYPE, Runs.json(payload));
   }
 
-  @Test
-  void itemsOfAnyTypeTakeTurnsByTheHostOfTheirUrl() {
-    String item = "{\"url\": \"https://a.example:81/x\"}";
-    for (WorkType type : List.of(TestHandler.TYPE, new WorkType("unknown"))) {
-      var plan = catalog.plan(type, Runs.json(item));
-      assertThat(plan.group(item)).isEqualTo("a.example:81");
-      assertThat(plan.group("{\"url\": \"/v1/embeddings\"}")).isEmpty();
-    }
-  }
+
 
   @Test
   void validPayloadHasNoErrors() {

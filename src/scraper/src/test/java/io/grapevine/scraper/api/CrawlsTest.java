@@ -60,7 +60,7 @@ class CrawlsTest extends RestTest {
   }
 
   @Test
-  void crawlIsABatchOfItsStartPages() throws Exception {
+  void crawlIsABatchOfItsStartPages() throws Exception {service.given(submitted());
     service.answerNext(accepted());
 
     HttpResponse<String> answer =

@@ -76,7 +76,7 @@ class BatchesTest extends RestTest {
   }
 
   @Test
-  void batchHasOneItemPerLine() throws Exception {
+  void batchHasOneItemPerLine() throws Exception {service.given(submitted(ID));
     service.answerNext(new Submission.Accepted(batch()));
 
     HttpResponse<String> answer =
