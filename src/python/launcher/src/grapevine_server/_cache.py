@@ -1,7 +1,7 @@
-"""Keeps the jar in Spring Boot's extracted layout, with the JDK's AOT cache (JEP 514), which shortens each start.
+"""Keeps the jar in Spring Boot's extracted layout, with the JDK's AOT cache (JEP 514).
 
-The first peer starts without them, and has them made in the background. Java checks the cache against itself and
-the jars, and ignores one that does not fit.
+The first peer starts without them, and has them made in the background. Java checks the cache against
+itself and the jars, and ignores one that does not fit.
 """
 
 import contextlib
@@ -42,12 +42,24 @@ def is_complete(cache: Path) -> bool:
     return (cache / "contents").is_file() and (cache / "contents").read_text() == contents(cache)
 
 
+def lock(path: Path, kind: int) -> int:
+    descriptor = os.open(path, os.O_RDONLY)
+    fcntl.flock(descriptor, kind)
+    return descriptor
+
+
 def jar_options(is_peer: bool) -> list[str]:
     """Returns the options that name the jar. If a peer finds no cache, this also begins to make one."""
     with contextlib.suppress(OSError, RuntimeError, ValueError):
         if is_complete(cache := folder()):
             cache.touch()
-            return [f"-XX:AOTCache={cache}/grapevine.aot", "-Xlog:aot*=off,cds*=off", "-jar", f"{cache}/{JAR.name}"]
+            os.set_inheritable(lock(cache, fcntl.LOCK_SH), True)  # Java keeps it while it needs the jars.
+            return [
+                f"-XX:AOTCache={cache}/grapevine.aot",
+                "-Xlog:aot*=off,cds*=off",
+                "-jar",
+                f"{cache}/{JAR.name}",
+            ]
         if is_peer and shutil.disk_usage(cache.parent).free > MIN_FREE_BYTES:
             command = [sys.executable, __file__, str(os.getpid())]
             quiet = subprocess.DEVNULL
@@ -57,13 +69,15 @@ def jar_options(is_peer: bool) -> list[str]:
 
 def make() -> None:
     cache = folder()
-    with (cache.parent / "lock").open("w") as lock, tempfile.TemporaryDirectory(prefix="grapevine-") as home:
-        fcntl.flock(lock, fcntl.LOCK_EX)
+    with tempfile.TemporaryDirectory(prefix="grapevine-") as home:
+        lock(cache.parent, fcntl.LOCK_EX)
         if is_complete(cache):
             return
         for other in cache.parent.iterdir():
             if other == cache or other.stat().st_mtime < time.time() - MAX_UNUSED_SECONDS:
-                shutil.rmtree(other, ignore_errors=True)
+                with contextlib.suppress(OSError):
+                    lock(other, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                    shutil.rmtree(other)
 
         def java(*arguments: str) -> None:
             # The training run must see none of the user's settings, or it would join their network.

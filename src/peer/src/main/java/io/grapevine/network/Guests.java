@@ -1,5 +1,10 @@
 package io.grapevine.network;
 
+import io.grapevine.coordination.ChildList;
+import io.grapevine.job.ListTypes;
+import java.io.IOException;
+import io.grapevine.job.Content;
+import io.grapevine.coordination.Child;
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;
@@ -63,7 +68,7 @@ public final class Guests implements AutoCloseable {
             : !instances.contains(peer));
   }
 
-  boolean mayDo(PeerId worker, WorkType type) {
+  public boolean mayDo(PeerId worker, WorkType type) {
     return !isGuest(worker)
         || members
             .rightsOf(worker)
@@ -71,15 +76,13 @@ public final class Guests implements AutoCloseable {
             .isPresent();
   }
 
-  /**
-   * Whether a worker's list may have a child of this type. After a restart, this peer may not know
-   * its pool any more.
-   */
-  public boolean mayMake(PeerId worker, WorkType type) {
-    return mayDo(worker, type)
-        || (members.isForgotten(worker)
-            && members.pools().stream().anyMatch(pool -> mayDo(pool, type)));
-  }
+  /** The first type in a worker's result that it may not give to a child. A malformed list is refused later. */
+Optional<WorkType> forbiddenChild(PeerId worker, WorkType parent, Content result) throws IOException {
+if (isGuest(worker) && ListTypes.isChildren(result.mediaType())) {
+ChildList list = new ChildList(result, parent, 0);
+try { for (Child child; (child = list.next()) != null; ) { if (!mayDo(worker, child.type())) { return Optional.of(child.type()); } }
+} catch (ChildList.MalformedListException _) { return Optional.empty(); } }
+return Optional.empty(); }
 
   /** Says why a worker does not get a type. */
   String objectionTo(PeerId worker) {

@@ -1,5 +1,7 @@
 package io.grapevine.network;
 
+import io.grapevine.job.WorkType;
+import java.util.Optional;
 import static io.grapevine.network.wire.WireFields.require;
 
 import io.grapevine.coordination.LiveJob;
@@ -137,7 +139,11 @@ final class OutgoingAttempt implements WorkStream.Receiver {
   synchronized void present() {
     if (!over) {
       channel = owner.open(award, this, needsSideStream());
-      channel.send(message());
+      if (!context.config().guests().mayDo(award.worker(), job.type())) {
+// The slot dates from a time when this worker had more rights.
+reportLast(new AttemptEvent.DialFailed(award.attempt(), context.config().guests().objectionTo(award.worker())));
+return; }
+channel.send(message());
       isPayloadSent = false;
       sendPayloadIfDue();
     }
@@ -149,7 +155,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
    * live job cannot spare that time.
    */
   private synchronized void sendPayloadIfDue() {
-    if (payload != null
+    if (!over &&payload != null
         && !isPayloadSent
         && !workerHasPayload
         && (channel().stream().wasAnswered() || job.isLive())) {
@@ -201,15 +207,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
     if (workerHasPayload) {
       return;
     }
-    if (!context.config().guests().mayDo(award.worker(), job.type())) {
-      // The slot dates from a time when this worker had more rights.
-      Failure former =
-          Failure.transientFailure(
-              FailureCode.WORKER_STOPPING, context.config().guests().objectionTo(award.worker()));
-      report(new AttemptEvent.WorkFailed(award.attempt(), former, false, Duration.ZERO));
-      abandon(AttemptEnd.NOT_BEGUN);
-      return;
-    }
+    
     payload = new WorkMessage.Payload(content.mediaType(), content.size() - payloadOffset, trace);
     sendPayloadIfDue();
   }
@@ -371,7 +369,9 @@ final class OutgoingAttempt implements WorkStream.Receiver {
       require(
           receipt.usage().resultSize() == digest.size() && receipt.result().equals(digest.finish()),
           "the result is not the one in the receipt");
-      synchronized (this) {
+      Optional<WorkType> forbidden = context.config().guests().forbiddenChild(award.worker(), job.type(), content);
+if (forbidden.isPresent()) { refuseList(forbidden.get()); return; }
+synchronized (this) {
         delivered = true;
       }
       Duration slotFor = largeResult == null ? result.slotFor() : largeResult.slotFor();
@@ -405,7 +405,12 @@ final class OutgoingAttempt implements WorkStream.Receiver {
     reportLast(new AttemptEvent.ResultAnnounced(award.attempt(), false));
   }
 
-  private Receipt receipt(WorkStream.Channel open) throws MalformedException {
+  private void refuseList(WorkType child) {
+Failure refusal = Failure.permanent(FailureCode.WORK_FAILED, "The list of children was refused: its worker was not invited for the type %s.".formatted(child));
+report(new AttemptEvent.WorkFailed(award.attempt(), refusal, true, Duration.ZERO));
+abandon(AttemptEnd.INVALID_RESULT); }
+
+private Receipt receipt(WorkStream.Channel open) throws MalformedException {
     Receipt receipt = open.receipts().get(job.id());
     if (receipt == null
         || !receipt.worker().equals(award.worker())

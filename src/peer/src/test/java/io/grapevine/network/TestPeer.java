@@ -157,7 +157,7 @@ return new TestPeer(Networks.OWN, new NetworkConfig(PeerSettings.spool(), Set.of
   /** Lets the journal of this peer make the children of parents. */
   public void tendParents(SqlJobJournal journal) {
     journal.tendParents(
-        coordination.childPolicy(ScheduleGuard.NONE, (_, _) -> true), PeerSettings.spool());
+        coordination.childPolicy(ScheduleGuard.NONE), PeerSettings.spool());
   }
 
   public JobTrees.Counts counts(JobId parent) {

@@ -75,9 +75,5 @@ public interface NetworkMembers {
    */
   void leave() throws MembershipException;
 
-  /**
-   * Whether nothing is known of a peer, not even a removal. That is so for a machine of a pool some
-   * time after it has gone.
-   */
-  boolean isForgotten(PeerId peer);
+  
 }

@@ -255,9 +255,8 @@ final class FailureDetector {
       return Instant.MAX;
     }
     Instant end = min(start, now()).plus(limit);
-    // A worker that was heard after this time has an overdue handler, which must not run twice
-    // because of one broken connection.
-    return spec.isPlain() && heardAt.isAfter(end) ? heardAt.plus(config.lease()) : end;
+    // A handler may be overdue, and must not run twice because of one broken connection.
+return spec.isPlain() ? max(end, heardAt.plus(config.lease())) : end;
   }
 
   // Silence

@@ -109,10 +109,7 @@ public final class FakeMembers implements NetworkMembers {
     limited.put(peer, new Rights(types, rightsOf(peer).orElseThrow().pool()));
   }
 
-  @Override
-  public boolean isForgotten(PeerId peer) {
-    return false;
-  }
+  
 
   /** Adds a further member. */
   public void add(PeerId peer) {

@@ -25,7 +25,7 @@ final class FailureEvents implements AutoCloseable {
           TimeUnit.MINUTES,
           new LinkedBlockingQueue<>(MAX_WAITING),
           Thread.ofPlatform().daemon().name("grapevine-events").factory(),
-          new ThreadPoolExecutor.DiscardPolicy());
+          (_, _) -> LOG.warn("A JobFailedEvent is dropped, because its listeners are too slow"));
   private final Runnable unwatch;
 
   FailureEvents(PeerCoordination peer, ApplicationContext application) {

@@ -47,8 +47,7 @@ final class JobLogAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
 
   private String format(ILoggingEvent event) {
     OutputStreamAppender<ILoggingEvent> own =
-        firstWithEncoder(((LoggerContext) getContext()).getLogger(Logger.ROOT_LOGGER_NAME));
-    if (own == null || own.getFilterChainDecision(event) == FilterReply.DENY) {
+        firstWithEncoder(((LoggerContext) getContext()).getLogger(Logger.ROOT_LOGGER_NAME), event); if (own == null || own.getFilterChainDecision(event) == FilterReply.DENY) {
       return "";
     }
     Charset charset =
@@ -59,12 +58,12 @@ final class JobLogAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
   }
 
   private static @Nullable OutputStreamAppender<ILoggingEvent> firstWithEncoder(
-      AppenderAttachable<ILoggingEvent> parent) {
+      AppenderAttachable<ILoggingEvent> parent, ILoggingEvent event) {
     for (var appenders = parent.iteratorForAppenders(); appenders.hasNext(); ) {
       var found =
           switch (appenders.next()) {
             case OutputStreamAppender<ILoggingEvent> it when it.isStarted() -> it;
-            case AsyncAppenderBase<ILoggingEvent> it -> firstWithEncoder(it);
+            case AsyncAppenderBase<ILoggingEvent> it when it.getFilterChainDecision(event) != FilterReply.DENY -> firstWithEncoder(it, event);
             default -> null;
           };
       if (found != null) {

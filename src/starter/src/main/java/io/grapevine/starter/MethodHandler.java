@@ -264,7 +264,8 @@ final class MethodHandler implements WorkHandler {
     MDC.put("jobType", type.name());
     try {
       Object returned = intercept(new ClientViews.Context(type.name(), job), interceptors.get());
-      return returned instanceof FanOut list
+      Thread.interrupted(); // The method is done, so an interrupt that it has ignored must not spoil its result.
+return returned instanceof FanOut list
           ? write(list, job.output(ListTypes.CHILDREN))
           : resultOf(returned);
     } catch (InvocationTargetException thrown) {

@@ -51,7 +51,7 @@ public record Peer(
 
   /** Begins to make the children of parents. */
   void tendParents(ScheduleGuard rights) {
-    journal.tendParents(coordination.childPolicy(rights, limits.guests()::mayMake), limits.spool());
+    journal.tendParents(coordination.childPolicy(rights), limits.spool());
   }
 
   public Swarm host() {

@@ -29,7 +29,7 @@ record ChildAdmission(
     RequestAdmission admission,
     SchedulerDriver scheduler,
     ScheduleGuard rights,
-    BiPredicate<PeerId, WorkType> mayMake,
+    
     long maxTreeBytes)
     implements ChildPolicy {
   @Override
@@ -37,10 +37,7 @@ record ChildAdmission(
     if (parent.spec().isBatch()) {
       return Optional.empty(); // Its submission was checked with all items.
     }
-    if (parent.worker() != null && !mayMake.test(parent.worker(), child.type())) {
-      return Optional.of(
-          "has the type %s, which the worker that made it may not use".formatted(child.type()));
-    }
+    
     if (child.isLast() && catalog().inspectsPayloads(child.type())) {
       return Optional.of(
           "cannot be a last step, because a payload of %s has requirements or secrets"

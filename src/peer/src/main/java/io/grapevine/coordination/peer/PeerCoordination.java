@@ -531,12 +531,11 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   /**
    * The rules by which the store makes children at this peer.
-   *
-   * @param mayMake whether a worker may make children of a type
+   
    */
-  public ChildPolicy childPolicy(ScheduleGuard rights, BiPredicate<PeerId, WorkType> mayMake) {
+  public ChildPolicy childPolicy(ScheduleGuard rights) {
     return new ChildAdmission(
-        this, admission, scheduler, rights, mayMake, components.bounds().limits().client().bytes());
+        this, admission, scheduler, rights, components.bounds().limits().client().bytes());
   }
 
   @Override

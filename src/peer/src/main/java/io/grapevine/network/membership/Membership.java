@@ -334,11 +334,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
     return list == null ? Set.of() : list.pools();
   }
 
-  @Override
-  public boolean isForgotten(PeerId peer) {
-    MemberList list = state.list();
-    return list != null && rightsOf(peer).isEmpty() && !list.isRemoved(entryOf(peer));
-  }
+  
 
   private void forgetAbsent() {
     for (PeerId gone :
@@ -583,7 +579,9 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
       requireAmong(administrators.subList(0, rank), "Only an earlier administrator can do this.");
     }
     requireAmong(administrators, "Only an administrator can remove a machine.");
-    requireOwnEntry(peer, list);
+    if (list.isRemoved(peer) && list.rightsOf(peer).isEmpty()) { return; // A machine that asks to leave again must not use up the list.
+}
+requireOwnEntry(peer, list);
     // The removed machine may have a further invitation.
     commit(state.withList(list.remove(identity, peer, random())).withInvitations(Map.of()));
   }

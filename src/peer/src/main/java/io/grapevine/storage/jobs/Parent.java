@@ -204,12 +204,14 @@ final class Parent {
   }
 
   private void advance() throws IOException {
-    if (state.stop == null && row.cancellation() != null) {
+    // A retry first takes over all earlier children, or the next retry would run those again.
+boolean mayStop = state.stop == null && (spec.options().retryOf() == null || (state.isChecked && state.made >= state.listed));
+if (mayStop && row.cancellation() != null) {
       state.stop =
           Failure.permanent(
               FailureCode.CANCELLED,
               row.cancellation().isBlank() ? "The client cancelled the job." : row.cancellation());
-    } else if (state.stop == null && !context.clock().instant().isBefore(row.expiresAt())) {
+    } else if (mayStop && !context.clock().instant().isBefore(row.expiresAt())) {
       state.stop =
           Failure.transientFailure(
               FailureCode.DEADLINE_EXCEEDED,
@@ -286,12 +288,11 @@ final class Parent {
     if (row.depth() > MAX_DEPTH) {
       throw new RefusedException("a tree has at most %s levels of children".formatted(MAX_DEPTH));
     }
-    ChildList entries = new ChildList(list, spec.type(), 0);
+    ChildList entries = new ChildList(list, spec.type(), 0); long payloads = 0;
     try {
       for (Child child;
           state.listed <= BatchPlan.Growth.MAX_ITEMS && (child = entries.next()) != null; ) {
-        check(child);
-      }
+        check(child); payloads += child.payload().size(); }
     } catch (ChildList.MalformedListException malformed) {
       throw refusalOfEntry(String.valueOf(malformed.getMessage()));
     }
@@ -301,7 +302,9 @@ final class Parent {
         !job.job().isParent() && spec.options().retryOf() != null && !plan().growth().isAllowed();
     // An empty list counts too, or a chain of last steps would be free.
     int jobs = Math.max(1, state.listed);
-    long maxBytes = context.policy().maxTreeBytes();
+    // The common members of a batch are copied into each item.
+long bytes = Math.max(list.size(), payloads);
+long maxBytes = context.policy().maxTreeBytes();
     RefusedException tooLarge =
         new RefusedException(
             "the lists of a tree have at most %s jobs and %s bytes"
@@ -311,11 +314,10 @@ final class Parent {
             batch.addRequired(
                 sql("grow_tree"),
                 () -> tooLarge,
-                jobs,
-                list.size(),
+                jobs, bytes,
                 Columns.id(row.root()),
                 BatchPlan.Growth.MAX_ITEMS - jobs,
-                maxBytes - list.size()));
+                maxBytes - bytes));
     try {
       if (job.job().isParent()) {
         commit();

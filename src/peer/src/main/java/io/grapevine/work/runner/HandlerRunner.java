@@ -176,7 +176,7 @@ public final class HandlerRunner implements JobRunner {
     run.schedule(
         () -> {
           if (pausedFor().isPositive() && pauses.get() == pause) {
-            stop(run, new RunResult.Failed(PAUSED));
+            timeOut(run, PAUSED);
           }
         },
         grace);
@@ -211,7 +211,7 @@ public final class HandlerRunner implements JobRunner {
     if (runs.putIfAbsent(assignment, run) != null) {
       throw new IllegalStateException(assignment + " runs already");
     }
-    run.schedule(() -> timeOut(run, limit), limit);
+    run.schedule(() -> timeOut(run, Failure.transientFailure(FailureCode.DEADLINE_EXCEEDED, "the run did not finish within " + limit)), limit);
     if (pausedFor().isPositive()) {
       // The run was awarded just before the pause.
       evict(run, config.stopGrace());
@@ -221,11 +221,7 @@ public final class HandlerRunner implements JobRunner {
     (needsNew ? threads : reusedThreads).execute(() -> carryOut(run));
   }
 
-  private void timeOut(HandlerRun run, Duration limit) {
-    if (run.timeOut(
-        new RunResult.Failed(
-            Failure.transientFailure(
-                FailureCode.DEADLINE_EXCEEDED, "the run did not finish within " + limit)))) {
+  private void timeOut(HandlerRun run, Failure reason) { if (run.timeOut(new RunResult.Failed(reason))) {
       run.schedule(run::reportIfOverdue, OVERDUE);
       run.schedule(() -> countAsStuck(run), config.stopGrace());
     }

@@ -1166,7 +1166,7 @@ abstract class ScheduledJobsContract {
               setup -> setup.journal(journal).clock(clock.monotonic()).random(new SecureRandom()));
       peer = fixture.peer;
       journal.tendParents(
-          peer.childPolicy(ScheduleGuard.NONE, (_, _) -> true), PeerSettings.spool());
+          peer.childPolicy(ScheduleGuard.NONE), PeerSettings.spool());
       schedules = new Schedules(journal.schedules(), peer, clock);
     }
 

@@ -221,7 +221,6 @@ abstract class JobTreesContract {
             "{'\\u0000\\ud800':1}",
             "{'type':'login','payload':7}",
             "{'type':'forbidden'}",
-            "{'type':'foreign'}",
             "{'maxAttempts':0}",
             "{'maxAttempts':1000000}",
             "{'timeout':'P999999999D'}",
@@ -525,7 +524,7 @@ abstract class JobTreesContract {
             return Optional.of(child.type().name()).filter("forbidden"::equals);
           }
         };
-    return peer.coordination.childPolicy(rights, (_, type) -> !type.name().equals("foreign"));
+    return peer.coordination.childPolicy(rights);
   }
 
   /** The usual policy, with an action before each call of one method. */

@@ -1,5 +1,6 @@
 package io.grapevine.scraper.pace;
 
+import java.util.function.Predicate;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
@@ -88,12 +89,12 @@ final class PaceKeepers implements SharedPace {
   }
 
   /** Answers the requests of other workers. */
-  ProtocolBinding binding(NetworkObserver observer) {
+  ProtocolBinding binding(Predicate<PeerId> mayScrape, NetworkObserver observer) {
     return new ProtocolBinding(
         PROTOCOL,
         STREAMS_PER_PEER,
         new FrameServer(
-            MAX_FRAME, REQUESTS_PER_SECOND, ANSWER_LIMIT, observer, (frame, _) -> answer(frame)));
+            MAX_FRAME, REQUESTS_PER_SECOND, ANSWER_LIMIT, observer, (frame, sender) -> { if (!mayScrape.test(sender)) { throw new IOException("this worker was not invited to scrape"); } return answer(frame); }));
   }
 
   TurnAnswer answer(byte[] frame) throws IOException {

@@ -1,5 +1,6 @@
 package io.grapevine.scraper.pace;
 
+import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.starter.Peer;
 import io.grapevine.starter.PeerExtension;
@@ -9,12 +10,14 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Lets each peer of this process keep the pace of some sites for all workers. */
 public final class PaceProtocol implements PeerExtension {
-  private final Map<PeerId, SharedPace> installed = new ConcurrentHashMap<>();
+  private static final WorkType SCRAPE = new WorkType("web-scrape");
+
+private final Map<PeerId, SharedPace> installed = new ConcurrentHashMap<>();
 
   @Override
   public void install(Peer peer) {
     PaceKeepers keepers = new PaceKeepers(peer.peerId(), peer.host(), peer.coordination()::workers);
-    peer.host().register(keepers.binding(peer.observer()));
+    peer.host().register(keepers.binding(sender -> peer.limits().guests().mayDo(sender, SCRAPE),peer.observer()));
     installed.put(peer.peerId(), keepers);
   }
 

@@ -53,7 +53,7 @@ class PaceKeepersTest {
         };
     for (Host peer : peers) {
       PaceKeepers keepers = new PaceKeepers(peer.peerId(), peer, () -> workers);
-      peer.register(keepers.binding(observer));
+      peer.register(keepers.binding(_ -> true, observer));
       paces.add(keepers);
     }
   }
