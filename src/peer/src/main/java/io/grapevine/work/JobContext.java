@@ -59,7 +59,7 @@ public interface JobContext {
 
   /**
    * Whether the run has been stopped or its time is over. Only handlers that compute without
-   * blocking need to check; blocking calls are interrupted.
+   * blocking need to check; blocking calls are interrupted. A handler that gives up must throw.
    */
   boolean isCancelled();
 
