@@ -1,10 +1,7 @@
 package io.grapevine.starter;
 
-<<<<<<< HEAD
-import io.grapevine.network.Topics;
-=======
 import io.grapevine.client.JobHandler;
->>>>>>> 6a5004a3 (Test slow handlers, schedules, subclasses, interceptors and events in the starter)
+import io.grapevine.network.Topics;
 import io.grapevine.membership.Rights;
 import static io.grapevine.starter.TestApplications.PATIENCE;
 import static java.util.Objects.requireNonNull;
@@ -105,7 +102,7 @@ class JobCostsTest {
     requester = first.getBean(Peer.class);
     atRequester = first.getBean(Counter.class);
     String invitation =
-        "grapevine.network.invitation=" + first.getBean(Membership.class).invite(Rights.parse(",echo")).toLine();
+        "grapevine.network.invitation=" + first.getBean(Membership.class).invite(Rights.parse(",increment")).toLine();
     var second = applications.start(settings(data, "worker", invitation), Counted.class, Handler.class);
     worker = second.getBean(Peer.class);
     atWorker = second.getBean(Counter.class);
@@ -201,18 +198,8 @@ class JobCostsTest {
   }
 
   @Test
-<<<<<<< HEAD
   void mereWorkerNeitherHearsNorFetchesOutcomes() throws Exception {
     Job job = runAlone();
-=======
-  void mereWorkerStoresOnlyOutcomesThatNameIt() throws Exception {
-    var unserved =
-        new JobRequest(new WorkType("unserved"), INCREMENT.payload(), JobOptions.DEFAULTS, "ada", null);
-    runAlone();
-    Job cancelled = ((Submission.Accepted) requester.coordination().submit(unserved)).job();
-    requester.coordination().cancel(cancelled.id(), "not needed");
-    await().atMost(PATIENCE).until(() -> hasOutcome(requester, cancelled));
->>>>>>> 6a5004a3 (Test slow handlers, schedules, subclasses, interceptors and events in the starter)
 
     assertThat(requester.network().gossip().subscribers(Topics.OUTCOMES)).isEmpty();
     assertThat(worker.ledgerSync()).isNull();

@@ -1,5 +1,6 @@
 package io.grapevine.starter;
 
+import io.grapevine.membership.Rights;
 import io.grapevine.network.membership.Membership;
 import java.util.List;
 import java.time.Duration;
@@ -69,7 +70,7 @@ assertThat(jobs.items(batch).getFirst().as(String.class)).isEqualTo("acme");
 
 @Test void tenantReachesARemoteWorker(@TempDir Path data) throws Exception {
 var application = applications.start(TestApplications.instance(data.resolve("a"), "", "grapevine.jobs.remote-types=tenant"), Tenants.class);
-String invitation = "grapevine.network.invitation=" + application.getBean(Membership.class).invite().toLine();
+String invitation = "grapevine.network.invitation=" + application.getBean(Membership.class).invite(Rights.parse(",tenant")).toLine();
 applications.start(TestApplications.instance(data.resolve("b"), "", invitation), Tenants.class, Handlers.class);
 JobClient jobs = application.getBean(JobClient.class);
 
