@@ -101,14 +101,9 @@ class WorkerRunTest {
   }
 
   @Test
-  void runThatIsNotReportedIsGivenUpSixSecondsAfterItsLimit() {
-    WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1);
-    fixture.award(1, Duration.ofSeconds(1), LEASE).payload(1, 1);
-    assertThat(fixture.after(Duration.ofMillis(6_999)).lines()).doesNotContain("stop #1");
-    assertThat(fixture.worker.nextDeadline()).contains(START.plusSeconds(7));
-    assertThat(fixture.whenDue().lines())
-        .containsExactly("stop #1", "failure #1 DEADLINE_EXCEEDED");
-    assertThat(fixture.completed(1).runs()).isZero();
+  void overdueRunKeepsItsSlotUntilTheRunnerReportsIt() { WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1); fixture.award(1, Duration.ofSeconds(1), LEASE).payload(1, 1);
+assertThat(fixture.after(Duration.ofMinutes(1)).lines()).containsExactly("heartbeat #1"); assertThat(fixture.runs()).isOne();
+assertThat(fixture.completed(1).lines()).singleElement().asString().startsWith("result #1");
   }
 
   @Test
@@ -116,8 +111,7 @@ class WorkerRunTest {
     WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1);
     fixture.award(1, Duration.ofSeconds(2), LEASE).payload(1, 1).after(Duration.ofSeconds(1));
     fixture.lost(1).award(1, Duration.ofSeconds(2), LEASE);
-    assertThat(fixture.after(Duration.ofSeconds(7)).lines())
-        .containsExactly("stop #1", "failure #1 DEADLINE_EXCEEDED");
+    assertThat(fixture.lines()).as("the runner gets no new limit").containsExactly("confirm #1");
   }
 
   // Lost requesters

@@ -63,8 +63,7 @@ class WorkerSpillTest {
     WorkerFixture fixture = spilling(100).lost(1).completed(1);
     for (int seconds : List.of(2, 4, 8, 16, 32, 60, 60)) {
       notStored(fixture);
-      assertThat(fixture.after(Duration.ofSeconds(seconds).minusMillis(1)).lines()).isEmpty();
-      assertThat(fixture.after(Duration.ofMillis(1)).lines()).containsExactly("store #1");
+      assertThat(fixture.after(Duration.ofSeconds(seconds).minusMillis(1)).lines()).isSubsetOf("check #1"); assertThat(fixture.after(Duration.ofMillis(1)).lines()).containsExactly("store #1");
     }
     assertThat(stored(fixture, 1).stop().lines()).isEmpty();
   }
@@ -112,7 +111,8 @@ class WorkerSpillTest {
   void resultFromBeforeARestartExpiresOnTime() {
     Duration retention = WorkerFixture.withSlots(1).config.resultRetention();
     WorkerFixture fixture = reborn(10, found(1, START.minus(retention).plusSeconds(5)));
-    assertThat(fixture.worker.nextDeadline()).contains(START.plusSeconds(5));
+    assertThat(fixture.whenDue().lines()).containsExactly("check #1");
+assertThat(fixture.worker.nextDeadline()).contains(START.plusSeconds(5));
     assertThat(fixture.whenDue().lines()).containsExactly("delete #1");
     WorkerFixture late = reborn(10, found(1, START.minus(retention)));
     assertThat(late.lines()).containsExactly("delete #1");
@@ -123,6 +123,7 @@ class WorkerSpillTest {
   void clockThatWasSetBackKeepsNoResultForLonger() {
     Duration retention = WorkerFixture.withSlots(1).config.resultRetention();
     WorkerFixture fixture = reborn(10, found(1, START.plus(Duration.ofDays(400))));
+fixture.after(retention.minusSeconds(1));
     assertThat(fixture.worker.nextDeadline()).contains(START.plus(retention));
   }
 
@@ -179,7 +180,8 @@ class WorkerSpillTest {
   void resultOnDiskExpires() {
     WorkerFixture fixture = stored();
     fixture.after(fixture.config.resultRetention());
-    assertThat(fixture.lines()).containsExactly("delete #1");
+
+assertThat(fixture.lines()).containsExactly("check #1", "delete #1");
     assertThat(fixture.reports())
         .contains(new WorkerReport.ResultExpired(fixture.assignment(1, 1)));
   }
