@@ -1605,6 +1605,15 @@ paths:
       summary: Invite a machine to the network
       description: This peer has to be an administrator, and to run when the new machine joins.
       security: [{key: [admin]}]
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/InvitationRequest"}
+            examples:
+              worker: {summary: One worker for two types, value: {types: [read-page, embed]}}
+              pool: {summary: Any number of workers, value: {types: [embed], pool: gpus}}
+              member: {summary: A full member, value: {member: true}}
+        required: true
       responses:
         "201":
           description: Created
@@ -1616,6 +1625,8 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "406": {$ref: "#/components/responses/NotAcceptable"}
         "409": {$ref: "#/components/responses/MembersFixed"}
+        "413": {$ref: "#/components/responses/ContentTooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
@@ -1708,10 +1719,11 @@ paths:
     delete:
       operationId: removeMember
       tags: [members]
-      summary: Remove a machine from the network
+      summary: Remove a machine or a pool from the network
       description: >-
         The other members disconnect the machine; those that are off do so when they are back. This peer has to be an
-        administrator, appointed before the machine if that is one, too.
+        administrator, appointed before the machine if that is one, too. Its unused invitations for single machines stop
+        working. A machine of a pool can only be removed with its whole pool.
       security: [{key: [admin]}]
       parameters:
         - $ref: "#/components/parameters/Machine"
@@ -1724,6 +1736,38 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "406": {$ref: "#/components/responses/NotAcceptable"}
         "409": {$ref: "#/components/responses/MembersFixed"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/network/members/{peerId}/types:
+    put:
+      operationId: setMemberTypes
+      tags: [members]
+      summary: Set the work types of a machine or a pool
+      description: >-
+        Replaces the earlier types. This peer has to be an administrator. An administrator always has all rights, a pool
+        always has types, and a machine of a pool has those of its pool.
+      security: [{key: [admin]}]
+      parameters:
+        - $ref: "#/components/parameters/Machine"
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/MemberRights"}
+            examples:
+              worker: {summary: Only one type, value: {types: [embed]}}
+        required: true
+      responses:
+        "204":
+          description: No Content
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "409": {$ref: "#/components/responses/MembersFixed"}
+        "413": {$ref: "#/components/responses/ContentTooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
@@ -2939,6 +2983,38 @@ components:
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}
       required: [findings]
 
+    InvitationRequest:
+      type: object
+      description: What the new machine may do. Send either types or member. A network with a shared key accepts only member.
+      properties:
+        types:
+          type: array
+          maxItems: 100
+          items: {$ref: "#/components/schemas/WorkTypeName"}
+          description: The only work types whose jobs it gets.
+        member:
+          type: boolean
+          description: True for a full member, which may read and run every job. An application has none besides its instances.
+        pool:
+          type: string
+          maxLength: 64
+          description: >-
+            The name of a new pool, which has the form of a work type. It needs types. The invitation then admits any number
+            of workers, until the pool is removed.
+
+    MemberRights:
+      type: object
+      description: What a machine or a pool may do from now on. Send either types or member.
+      properties:
+        types:
+          type: array
+          maxItems: 100
+          items: {$ref: "#/components/schemas/WorkTypeName"}
+          description: The only work types whose jobs it gets.
+        member:
+          type: boolean
+          description: True for a full member, which may read and run every job. An application has none besides its instances.
+
     Invitation:
       type: object
       description: A line that lets a machine join the network. Keep it as secret as a password.
@@ -2949,8 +3025,8 @@ components:
         singleUse:
           type: boolean
           description: >-
-            Whether the line works for one machine, for a day. False if the network's key comes from a file; then
-            the line is that key.
+            Whether the line works for one machine, for a day. False for a pool, and if the network's key comes from
+            a file; in that case the line is that key.
         warning:
           type: [string, "null"]
           description: What to correct first; null if nothing is wrong.
@@ -3765,7 +3841,31 @@ components:
         version:
           type: [string, "null"]
           description: Its version of Grapevine; null if it is neither connected nor was heard lately.
-      required: [administrator, connected, invitedBy, lastSeen, name, pausedUntil, peerId, self, version]
+        types:
+          type: [array, "null"]
+          items: {type: string}
+          description: The only work types that it may do; null for a full member.
+        pool:
+          type: [string, "null"]
+          description: The name of its pool; null if it has none.
+      required: [administrator, connected, invitedBy, lastSeen, name, pausedUntil, peerId, pool, self, types, version]
+
+    Pool:
+      type: object
+      description: Workers that share one invitation. They are listed as members until ten minutes after they have gone.
+      properties:
+        peerId:
+          type: string
+          description: The id by which the pool is changed or removed.
+        name: {type: string}
+        types:
+          type: array
+          items: {type: string}
+          description: The only work types that its machines may do.
+        invitedBy:
+          type: string
+          description: Peer id of the administrator that made it, or last set its types.
+      required: [invitedBy, name, peerId, types]
 
     Pause:
       type: object
@@ -3785,6 +3885,7 @@ components:
       description: Members, this peer first, then the connected ones.
       properties:
         items: {type: array, items: {$ref: "#/components/schemas/Member"}}
+        pools: {type: array, items: {$ref: "#/components/schemas/Pool"}}
         removed:
           type: array
           description: The machines that were removed, and not invited again.
@@ -3797,7 +3898,7 @@ components:
         privateNetwork:
           type: boolean
           description: Whether the network has a key. Invitations and removals need one.
-      required: [items, privateNetwork, removed]
+      required: [items, pools, privateNetwork, removed]
 
     Network:
       type: object

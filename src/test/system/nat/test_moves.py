@@ -48,7 +48,7 @@ def move_machines():
         print(" ", *finding.values())
         assert (
             "NAT" not in finding["message"]
-            and "invite on laptop, and grapevine serve --join on box" in finding["advice"]
+            and "--member on laptop, and grapevine serve --join on box" in finding["advice"]
         )
     box.stop()
     box.start(laptop.invite())

@@ -10,12 +10,12 @@ import { action, age, copyable, heading, machine, problem } from './parts.js';
 
 export async function show({ element, signal, may }) {
   const invitation = h('div');
+  let hasList = false;
   const members = h('div', { class: 'members scroll' });
   render(element, heading('Add a machine'));
   element.append(invitation, members);
 
-  const invite = async () => {
-    const { line, singleUse, warning } = await call('POST', 'network/invitations');
+  const invited = ({ line, singleUse, warning }) => {
     render(invitation,
       warning && h('p', { class: 'note warn' }, warning),
       h('p', null, 'Install Grapevine on the new machine, and run this there as a user other than root:'),
@@ -25,19 +25,22 @@ export async function show({ element, signal, may }) {
       copyable(line),
       h('p', { class: 'quiet' }, singleUse ? 'Keep it secret. It works for one machine, for a day, while this peer runs.'
         : 'Keep it secret: each machine that has it can join.'),
-      singleUse && h('p', { class: 'actions' }, action('Invite another machine', () => render(invitation, offer()), { class: 'button quiet' })));
+      h('p', { class: 'actions' }, action('Invite another machine', () => render(invitation, offer()), { class: 'button quiet' })));
   };
   const read = async () => {
     try {
-      const { items, privateNetwork } = await get('network/members', {}, signal);
+      const { items, pools, privateNetwork } = await get('network/members', {}, signal);
       // A network without a list of members has no administrators.
       const administrators = items.filter(member => member.administrator);
+      hasList = administrators.length > 0;
       const isHere = !administrators.length || administrators.some(member => member.self);
       if (!invitation.hasChildNodes()) {
         render(invitation, features.some(one => one.isDashboard) ? remoteWorker(invitation)
           : !privateNetwork ? firstSteps() : isHere ? offer() : elsewhere(administrators));
       }
-      render(members, h('h2', null, 'Members'), table(items, privateNetwork && isHere && may('admin'), read));
+      const mayRemove = privateNetwork && isHere && may('admin');
+      render(members, h('h2', null, 'Members'), table(items, mayRemove, read),
+        pools.length > 0 && [h('h2', null, 'Pools'), poolTable(pools, mayRemove, read)]);
     } catch (failure) {
       if (failure.name !== 'AbortError') {
         render(members, problem(failure));
@@ -47,25 +50,48 @@ export async function show({ element, signal, may }) {
   const offer = () => (may('admin')
     ? [
       h('p', null, 'An invitation is one line. The new machine needs it once, and must reach this one.'),
-      h('p', { class: 'actions' }, action('Invite a machine', invite, { class: 'button' })),
+      hasList && workerForm('Invite a worker', invited),
+      h('p', null, hasList ? 'A full member may read and run every job, so invite only a machine that you trust as one.'
+        : 'This network has a shared key, so an invitation cannot name work types.'),
+      h('p', { class: 'actions' }, action('Invite a full member', async () => invited(await invite({ member: true })), { class: 'button quiet' })),
     ]
     : h('p', { class: 'note warn' }, 'Your key does not let you invite machines. Ask for one with the right admin.'));
   every(5000, signal, read);
   await read();
 }
 
+function invite(rights) {
+  return call('POST', 'network/invitations', { body: JSON.stringify(rights) });
+}
+
+/** Asks for the types of a worker, and passes its invitation on. */
+function workerForm(text, invited) {
+  const types = h('input', { id: 'invited-types', type: 'text' });
+  const pool = h('input', { id: 'invited-pool', type: 'text' });
+  const field = (label, input, hint) => h('div', { class: 'field' }, h('label', { for: input.id }, label), input, h('span', { class: 'hint' }, hint));
+  return h('div', { 'data-key': 'worker-form' },
+    field('Work types', types, 'The worker gets only jobs of these types. Separate them with commas.'),
+    field('Pool', pool, 'Optional. With a name here, any number of workers can use the invitation, until you remove the pool.'),
+    h('p', { class: 'actions' }, action(text, async () => {
+      const names = types.value.split(/[\s,]+/).filter(Boolean);
+      if (!names.length) {
+        throw new Error('Name at least one work type.');
+      }
+      invited(await invite({ types: names, pool: pool.value.trim() || undefined }));
+    }, { class: 'button' })));
+}
+
 /** A remote worker of an application joins by a setting. */
 function remoteWorker(element) {
-  return h('p', { class: 'actions' }, action('Invite a remote worker', async () => {
-    const { line, singleUse, warning } = await call('POST', 'network/invitations');
+  return workerForm('Invite a remote worker', ({ line, singleUse, warning }) => {
     render(element,
       warning && h('p', { class: 'note warn' }, warning),
       h('p', null, 'Start the remote worker with this line as its setting ', h('code', null, 'grapevine.network.invitation'),
         ', or paste it into ', h('code', null, 'grapevine work tasks.py --join'), ':'),
       copyable(line),
       h('p', { class: 'quiet' }, singleUse ? 'Keep it secret. It works for one worker, for a day.' : 'Keep it secret: each machine that has it can join.',
-        ' A worker gets only the types in grapevine.jobs.remote-types, and needs a fixed port in grapevine.network.listen of this application.'));
-  }, { class: 'button' }));
+        ' A worker needs a fixed port in grapevine.network.listen of this application.'));
+  });
 }
 
 function elsewhere(administrators) {
@@ -79,9 +105,28 @@ function firstSteps() {
     h('p', null, 'This network has no key, and so no invitations: it runs on one machine for trying things out, or is open to all.'),
     h('p', null, 'To begin a private network, stop this peer, and start one with the default settings:'),
     copyable('grapevine serve'),
-    h('p', null, 'Then run ', h('code', null, 'grapevine invite'), ' in another terminal, and ', h('code', null, 'grapevine work tasks.py --join'), ' on the new machine.'),
+    h('p', null, 'Then run ', h('code', null, 'grapevine invite TYPE'), ' in another terminal, and ', h('code', null, 'grapevine work tasks.py --join'), ' on the new machine.'),
     h('p', { class: 'quiet' }, 'If you set grapevine.network.open, start the new machine with it too, and with an address of this one in grapevine.network.bootstrap.'),
   ];
+}
+
+function role({ administrator, types, pool }) {
+  if (!types) {
+    return administrator ? 'administrator' : 'member';
+  }
+  return `worker for ${types.join(', ')}${pool ? ' in pool ' + pool : ''}`;
+}
+
+function poolTable(pools, mayRemove, changed) {
+  return h('table', null,
+    h('thead', null, h('tr', null, ['Pool', 'Work types', ''].map(text => h('th', null, text)))),
+    h('tbody', null, pools.map(pool => h('tr', { 'data-key': pool.peerId },
+      h('td', null, pool.name),
+      h('td', null, pool.types.join(', ')),
+      h('td', { class: 'end' }, mayRemove && action('Remove the pool', async () => {
+        await remove(pool.peerId, `the pool ${pool.name} with all its machines`);
+        await changed();
+      }, { class: 'link danger' }))))));
 }
 
 function table(members, mayRemove, changed) {
@@ -90,9 +135,9 @@ function table(members, mayRemove, changed) {
     h('tbody', null, members.map(member => h('tr', { 'data-key': member.peerId },
       h('td', null, machine(member.peerId, member.name)),
       h('td', null, member.self ? 'this one' : member.connected ? 'connected' : 'not connected'),
-      h('td', null, member.administrator ? 'administrator' : ''),
+      h('td', null, role(member)),
       h('td', null, member.lastSeen && !member.self ? age(member.lastSeen) : ''),
-      h('td', { class: 'end' }, !member.self && mayRemove
+      h('td', { class: 'end' }, !member.self && !member.pool && mayRemove
         && action('Remove', async () => {
           await remove(member.peerId, peerName(member.name, member.peerId));
           await changed();

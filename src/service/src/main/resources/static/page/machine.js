@@ -55,7 +55,7 @@ export async function show({ element, id, signal, may }) {
         jobs: jobs.items,
         totals: totals.items,
         connections: connected.connections,
-        isMember: members.items.some(member => member.peerId === id),
+        isMember: members.items.some(member => member.peerId === id && !member.pool),
       };
       draw();
     } catch {

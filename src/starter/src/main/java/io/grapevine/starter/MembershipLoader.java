@@ -153,7 +153,7 @@ final class MembershipLoader {
       throw new StartupException(
           """
           This peer has no key for the network of %s. Do one of these:
-          - Run `grapevine invite` on an administrator of that network, and `grapevine serve --join` here with the line that it prints.
+          - Run `grapevine invite --member` on an administrator of that network, and `grapevine serve --join` here with the line that it prints.
           - Set grapevine.network.key-file to a file with the network's key.
           - Set grapevine.network.open=true on all peers, if every peer that reaches them may give work and take it.\
           """
@@ -163,7 +163,7 @@ final class MembershipLoader {
                       .collect(Collectors.joining(", "))));
     }
     Membership.found(identity, file);
-    LOG.info("This peer begins a new network. To add a machine, run: grapevine invite");
+    LOG.info("This peer begins a new network. To add a worker, run: grapevine invite TYPE...");
   }
 
   /** Peers that share the file and start together agree on one key. */

@@ -432,7 +432,7 @@ public final class Discovery implements AutoCloseable {
       LOG.atLevel(loggedForeign ? Level.DEBUG : Level.WARN)
           .log(
               "{} belongs to another network: {}. Give both machines the same key file, or run"
-                  + " `grapevine invite` on one and join on the other.",
+                  + " `grapevine invite` with types or --member on one and join on the other.",
               describe(candidate),
               cause.getMessage());
       loggedForeign = true;

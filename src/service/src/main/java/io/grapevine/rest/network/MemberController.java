@@ -66,9 +66,9 @@ final class MemberController {
 
   @PutMapping("/members/{peerId}/types")
   @ResponseStatus(HttpStatus.NO_CONTENT)
-  void setTypes(@PathVariable PeerId peerId, @RequestBody RightsRequest request)
+  void setTypes(@PathVariable PeerId peerId, @RequestBody TypesRequest request)
       throws MembershipException {
-    members.setTypes(member(peerId), rights(request).types());
+    members.setTypes(member(peerId), rights(new RightsRequest(request.types(), null, request.member())).types());
   }
 
   /** Full rights are never a default, so that nobody gives them away by mistake. */
@@ -234,6 +234,8 @@ final class MemberController {
 
   record RightsRequest(
       @Nullable List<String> types, @Nullable String pool, @Nullable Boolean member) {}
+
+  record TypesRequest(@Nullable List<String> types, @Nullable Boolean member) {}
 
   record PoolView(
       String peerId,

@@ -79,7 +79,7 @@ public record NetworkCheck(
           Finding.error(
               "network",
               "This machine was removed from its network.",
-              "To bring it back, run grapevine invite on an administrator, and grapevine serve"
+              "To bring it back, run grapevine invite with its types or --member on an administrator, and grapevine serve"
                   + " --join here."));
       return found;
     }
@@ -215,7 +215,7 @@ public record NetworkCheck(
             .findFirst()
             .orElse(administrators.getFirst());
     List<String> joining = both.stream().filter(not(inviter::equals)).map(names::label).toList();
-    return "If it has a new address, run grapevine invite on %s, and grapevine serve --join on %s."
+    return "If it has a new address, run grapevine invite with its types or --member on %s, and grapevine serve --join on %s."
         .formatted(names.label(inviter), String.join(" and ", joining));
   }
 

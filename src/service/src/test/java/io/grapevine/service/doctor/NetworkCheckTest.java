@@ -201,9 +201,9 @@ class NetworkCheckTest {
     until(() -> laptop.host.connectedPeers().size() == 1 && nas.host.connectedPeers().size() == 1);
 
     assertThat(adviceOnBox(laptop))
-        .endsWith("invite on laptop, and grapevine serve --join on box.");
+        .endsWith("invite with its types or --member on laptop, and grapevine serve --join on box.");
     assertThat(adviceOnBox(nas))
-        .endsWith("invite on laptop, and grapevine serve --join on nas and box.");
+        .endsWith("invite with its types or --member on laptop, and grapevine serve --join on nas and box.");
   }
 
   private static String adviceOnBox(Machine machine) {
