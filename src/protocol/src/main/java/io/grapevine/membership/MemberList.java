@@ -240,6 +240,11 @@ public final class MemberList {
     return pool;
   }
 
+  /** Whether an id is that of a pool, even of a removed one. */
+  public boolean wasPool(PeerId id) {
+    return valid.values().stream().anyMatch(it -> it.rights.isPool() && it.subject.equals(id));
+  }
+
   public Set<PeerId> pools() {
     return Collections.unmodifiableSet(pools.keySet());
   }

@@ -528,7 +528,8 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
             .filter(known -> proof(known, peer).equals(proof))
             .findAny()
             .orElse(null);
-    if (invitation == null) {
+    // An admission under a pool's key would replace the pool's, and hold for all its machines.
+    if (invitation == null || list.wasPool(peer)) {
       return MemberVerdict.MEMBER_VERDICT_INVITATION_EXPIRED;
     }
     List<PeerId> users = list.admittedWith(invitation);
@@ -579,9 +580,11 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
       requireAmong(administrators.subList(0, rank), "Only an earlier administrator can do this.");
     }
     requireAmong(administrators, "Only an administrator can remove a machine.");
-    if (list.isRemoved(peer) && list.rightsOf(peer).isEmpty()) { return; // A machine that asks to leave again must not use up the list.
-}
-requireOwnEntry(peer, list);
+    requireOwnEntry(peer, list);
+    if (list.isRemoved(peer)) {
+      // A machine stays connected for a moment, and could fill the list by leaving again and again.
+      return;
+    }
     // The removed machine may have a further invitation.
     commit(state.withList(list.remove(identity, peer, random())).withInvitations(Map.of()));
   }
