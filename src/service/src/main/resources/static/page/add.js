@@ -35,7 +35,7 @@ export async function show({ element, signal, may }) {
       hasList = administrators.length > 0;
       const isHere = !administrators.length || administrators.some(member => member.self);
       if (!invitation.hasChildNodes()) {
-        render(invitation, features.some(one => one.isDashboard) ? remoteWorker(invitation)
+        render(invitation, features.some(one => one.isDashboard) ? remoteWorker(invitation, !hasList && items.some(member => member.self))
           : !privateNetwork ? firstSteps() : isHere ? offer() : elsewhere(administrators));
       }
       const mayRemove = privateNetwork && isHere && may('admin');
@@ -81,9 +81,9 @@ function workerForm(text, invited) {
     }, { class: 'button' })));
 }
 
-/** A remote worker of an application joins by a setting. */
-function remoteWorker(element) {
-  return workerForm('Invite a remote worker', ({ line, singleUse, warning }) => {
+/** A remote worker of an application joins by a setting. The instances are listed as members only if they have a shared key. */
+function remoteWorker(element, hasSharedKey) {
+  const invited = ({ line, singleUse, warning }) => {
     render(element,
       warning && h('p', { class: 'note warn' }, warning),
       h('p', null, 'Start the remote worker with this line as its setting ', h('code', null, 'grapevine.network.invitation'),
@@ -91,7 +91,13 @@ function remoteWorker(element) {
       copyable(line),
       h('p', { class: 'quiet' }, singleUse ? 'Keep it secret. It works for one worker, for a day.' : 'Keep it secret: each machine that has it can join.',
         ' A worker needs a fixed port in grapevine.network.listen of this application.'));
-  });
+  };
+  return hasSharedKey
+    ? [
+      h('p', null, 'This network has a shared key, so a worker gets the types in grapevine.jobs.remote-types.'),
+      h('p', { class: 'actions' }, action('Invite a remote worker', async () => invited(await invite({ member: true })), { class: 'button' })),
+    ]
+    : workerForm('Invite a remote worker', invited);
 }
 
 function elsewhere(administrators) {
