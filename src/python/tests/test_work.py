@@ -77,7 +77,7 @@ def test_failed_import_ends_the_command_with_its_traceback(tmp_path: Path) -> No
 def test_worker_joins_reloads_drains_hands_back_and_leaves_no_process(
     peer: Program, client: Client, gate: Gate, tmp_path: Path
 ) -> None:
-    with grapevine(peer.folder, "invite") as invite:
+    with grapevine(peer.folder, "invite", "--member") as invite:
         invitation = invite.expect("grapevine-").strip()
     (tmp_path / "tasks.py").write_text(TASKS)
     work = ("work", "tasks", "--only=remote,invert", "--max-jobs=100", *ON_LOOPBACK)

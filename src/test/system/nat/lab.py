@@ -113,7 +113,7 @@ class Machine:
         return json.loads(sh(line, self.name, json.dumps(body)))
 
     def invite(self):
-        return self.call("network/invitations", {})["line"]
+        return self.call("network/invitations", {"member": True})["line"]
 
     def reach(self, other):
         return next((one["reach"] for one in self.call("workers")["items"] if one["name"] == other.name), None) or {}

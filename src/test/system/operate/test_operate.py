@@ -178,7 +178,7 @@ def install(first, other):
 
 
 def invitation(first):
-    return re.search(r"grapevine-[\w-]{50,}", first.do(block("members", "grapevine invite\n")))[0]
+    return re.search(r"grapevine-[\w-]{50,}", first.do(block("members", "grapevine invite --member\n")))[0]
 
 
 def join_and_leave(first, other):

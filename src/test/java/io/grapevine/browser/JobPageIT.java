@@ -85,7 +85,7 @@ class JobPageIT extends PageFixture {
     browser.open(page("playground") + "#/add");
 
     browser.see("grapevine invite");
-    assertThat(browser.text()).doesNotContain("Invite a machine");
+    assertThat(browser.text()).doesNotContain("Invite a");
 
     peer("playground").close();
     PEERS.remove("playground");

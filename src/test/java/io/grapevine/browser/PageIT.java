@@ -496,7 +496,10 @@ class PageIT extends PageFixture {
 
     browser.click("Add a machine");
     browser.see("Members");
-    browser.click("Invite a machine");
+    browser.click("Invite a worker");
+    browser.see("Name at least one work type.");
+    browser.fill("Work types", "render, embed");
+    browser.click("Invite a worker");
 
     browser.see("grapevine work tasks.py --join");
     browser.see("when it asks: grapevine-");

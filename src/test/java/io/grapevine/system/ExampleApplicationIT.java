@@ -226,7 +226,7 @@ Matcher line = Pattern.compile("dashboard is at http://127.0.0.1:(\\d+)/.*in the
     assertThat(get("/api/v1/jobs").statusCode()).isEqualTo(401);
     assertThat(call("GET", "jobs", key)).contains("\"shop\"", "submittedAt");
     assertThat(call("POST", "session/links", key)).contains("#login=");
-    assertThat(call("POST", "network/invitations", key)).contains("\"line\"");
+    assertThat(call("POST", "network/invitations", key, "{\"types\":[\"echo\"]}")).contains("\"line\"");
 // A large job is parsed with other parts of Jackson than a small one.
 for (int size : List.of(1, 3 << 20)) {
 String job = "{\"type\":\"echo\",\"payload\":\"%s\"}".formatted("x".repeat(size));
@@ -236,10 +236,14 @@ assertThat(HTTP.send(submission, BodyHandlers.discarding()).statusCode()).isEqua
 }
 
   private String call(String method, String path, String key) throws Exception {
+    return call(method, path, key, "");
+  }
+
+  private String call(String method, String path, String key, String json) throws Exception {
     return HTTP.send(
             request("/api/v1/" + path)
-                .header("Authorization", "Bearer " + key)
-                .method(method, BodyPublishers.noBody())
+                .headers("Authorization", "Bearer " + key, "Content-Type", "application/json")
+                .method(method, BodyPublishers.ofString(json))
                 .build(),
             BodyHandlers.ofString())
         .body();

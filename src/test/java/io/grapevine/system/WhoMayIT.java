@@ -193,7 +193,7 @@ class WhoMayIT {
       case "cancel the jobs of others" -> cancels(user, unnamed);
       case "invite machines" ->
           List.of(
-              user.send("POST", INVITATIONS, "").statusCode() == 201,
+              user.send("POST", INVITATIONS, "{\"member\":true}").statusCode() == 201,
               user.mayAtLaptop("POST", INVITATIONS));
       default -> throw new AssertionError("no test for the row " + action);
     };

@@ -120,6 +120,16 @@ class ClientCommandsTest {
     assertThat(user.out()).containsSubsequence("laptop", EVIL, "invited", "printer", SECOND);
   }
 
+  @ParameterizedTest
+  @CsvSource({"invite", "invite --member render", "invite --pool gpus", "allow box"})
+  void commandWithoutAClearChoiceOfRightsExplainsItAndCallsNothing(String line) {
+    members();
+
+    assertThat(user.run(line.split(" "))).isEqualTo(2);
+    assertThat(user.err()).contains("--member");
+    assertThat(calls).isEmpty();
+  }
+
   @Test
   void hostileNameIsHarmlessInATableAndIntactInJson() {
     String name = "a\033[2J\n\233" + Character.toString(0x202e);
@@ -145,7 +155,7 @@ class ClientCommandsTest {
             .toLine();
     answer(201, Map.of("line", line));
 
-    assertThat(user.run("invite")).isZero();
+    assertThat(user.run("invite", "render")).isZero();
     assertThat(user.out().strip()).isEqualTo(line);
     assertThat(user.err().contains("port-mapping=true")).isEqualTo(mentions);
   }

@@ -24,6 +24,7 @@ final class RecordedEvents implements NetworkEvents {
   final BlockingQueue<PeerId> connected = new LinkedBlockingQueue<>();
   final BlockingQueue<PeerId> disconnected = new LinkedBlockingQueue<>();
 
+  final BlockingQueue<Object> gossip = new LinkedBlockingQueue<>();
   final BlockingQueue<LogPiece> logs = new LinkedBlockingQueue<>();
 
   /** Whether a client reads output. */
@@ -77,13 +78,19 @@ final class RecordedEvents implements NetworkEvents {
   }
 
   @Override
-  public void offerHeard(Offer offer) {}
+  public void offerHeard(Offer offer) {
+ gossip.add(offer);
+}
 
   @Override
-  public void outcomesHeard(OutcomeEnvelope outcomes) {}
+  public void outcomesHeard(OutcomeEnvelope outcomes) {
+ gossip.add(outcomes);
+}
 
   @Override
-  public void announcementHeard(Announcement announcement) {}
+  public void announcementHeard(Announcement announcement) {
+ gossip.add(announcement);
+}
 
   @Override
   public void connectionChanged(PeerId peer, boolean isConnected) {

@@ -209,6 +209,56 @@ class MemberListTest {
         .isInstanceOf(MalformedException.class);
   }
 
+  @Test
+  void changedTypesCannotBeUndoneByShowingTheEarlierAdmission() throws Exception {
+    MemberList before = list.admit(FIRST, NEWCOMER, Rights.parse(",bill,render"), nonce());
+    MemberList after = before.admit(JUNIOR, NEWCOMER, Rights.parse(",render"), nonce());
+
+    assertThat(after.with(before.proofOf(NEWCOMER)).rightsOf(NEWCOMER)).contains(Rights.parse(",render"));
+    assertThat(after.admit(FIRST, NEWCOMER, Rights.FULL, nonce()).rightsOf(NEWCOMER)).contains(Rights.FULL);
+  }
+
+  @Test
+  void typesWinAgainstAllRightsThatAreGivenAtTheSameTime() throws Exception {
+    MemberList full = list.admit(FIRST, NEWCOMER, Rights.FULL, nonce());
+    MemberList limited = list.admit(JUNIOR, NEWCOMER, Rights.parse(",render"), nonce());
+
+    assertThat(full.with(limited.statements()).rightsOf(NEWCOMER)).contains(Rights.parse(",render"));
+  }
+
+  @Test
+  void administratorCannotBeLimitedOrTurnedIntoAPool() throws Exception {
+    MemberList attacked = list.admit(JUNIOR, FIRST.peerId(), Rights.parse("gpus,embed"), nonce());
+
+    assertThat(attacked.rightsOf(FIRST.peerId())).contains(Rights.FULL);
+    assertThat(attacked.pools()).isEmpty();
+  }
+
+  @Test
+  void typesAreCoveredByTheSignature() throws Exception {
+    byte[] bytes = list.admit(FIRST, NEWCOMER, Rights.parse(",a"), nonce()).proofOf(NEWCOMER).getLast().toBytes();
+    bytes[bytes.length - 65] = 'b';
+    Statement altered = Statement.decode(bytes);
+
+    assertThat(altered.rights).isEqualTo(Rights.parse(",b"));
+    assertThatThrownBy(() -> list.with(List.of(altered))).isInstanceOf(MalformedException.class);
+  }
+
+  @Test
+  void poolProofNeedsTheSecretAndHoldsForOneMachine() throws Exception {
+    var ticket = new Invitation.Ticket(list.id(), nonce(), true);
+    PeerId pool = ticket.poolKey().peerId();
+    MemberList pooled = list.admit(FIRST, pool, Rights.parse("gpus,embed"), nonce());
+    Statement proof = MemberList.poolProof(ticket, NEWCOMER);
+    Statement forged = Statement.sign(MEMBER, Kind.DELEGATE, list.id(), 0, proof.nonce, NEWCOMER, Rights.FULL, Set.of());
+
+    assertThat(pooled.poolOf(NEWCOMER, List.of(proof))).contains(pool);
+    assertThat(pooled.poolOf(MEMBER.peerId(), List.of(proof))).isEmpty();
+    assertThat(pooled.delegateIn(proof)).isEmpty();
+    assertThat(pooled.with(List.of(proof))).isSameAs(pooled);
+    assertThatThrownBy(() -> pooled.poolOf(NEWCOMER, List.of(forged))).isInstanceOf(MalformedException.class);
+  }
+
   private void changeAndMeet(RandomGenerator random) throws MalformedException {
     List<MemberList> lists = new ArrayList<>(Collections.nCopies(KEYS.size(), list));
     List<Statement> signed = new ArrayList<>();

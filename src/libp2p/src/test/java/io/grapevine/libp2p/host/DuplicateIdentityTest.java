@@ -93,6 +93,23 @@ class DuplicateIdentityTest {
     assertThat(victim.duplicate()).isNotDone();
   }
 
+  @Test
+  void streamsGoToTheEarlierProcessWhileACopyIsConnected() throws IOException {
+    Host earlier = withKey();
+    Host other = hosts.start();
+    earlier.register(new ProtocolBinding("/original", 64, Stream::closeWrite));
+    Hosts.connect(earlier, other);
+    Host later = withKey();
+    Hosts.connect(later, other);
+
+    for (int count = 0; count < 20; count++) {
+      try (Stream stream = other.open(key.peerId(), List.of("/original"), SOON)) {
+        assertThat(stream.input().read()).isEqualTo(-1);
+      }
+    }
+    assertThat(later.duplicate()).succeedsWithin(SOON);
+  }
+
   /** Started later than every host before. */
   private Host withKey() throws IOException {
     long before = System.currentTimeMillis();

@@ -251,6 +251,18 @@ assertThatThrownBy(() -> client().fetch(neighbour.host().peerId(), DAY)).isInsta
     assertThat(client().fetch(hostile.id(), DAY)).isOne();
   }
 
+  @Test
+  void ledgerCannotBeFetchedByAGuest() throws Exception {
+    heard(theirs, 3, Instant.now());
+    try (LedgerSync sync = LedgerSync.start(neighbour, theirs, away.host().peerId()::equals, CLOCK, NetworkObserver.NONE)) {
+      sync.serve();
+      away.host().connect(neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(30));
+      LedgerClient client = new LedgerClient(away, own, CLOCK, Duration.ofSeconds(30));
+
+      assertThatThrownBy(() -> client.fetch(neighbour.host().peerId(), DAY)).isInstanceOf(IOException.class);
+    }
+  }
+
   private LedgerClient client() {
     return new LedgerClient(away, own, CLOCK, Duration.ofSeconds(30));
   }

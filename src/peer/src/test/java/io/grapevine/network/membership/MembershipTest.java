@@ -43,6 +43,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class MembershipTest {
   private static final Duration SOON = Duration.ofSeconds(30);
+  private static final Rights RENDER = Rights.parse(",render");
+  private static final Rights GPUS = Rights.parse("gpus,embed");
 
   @TempDir private Path folder;
 
@@ -438,6 +440,118 @@ class MembershipTest {
     anna.membership.redeem(bert, proof);
 
     assertThat(anna.membership.members()).containsExactly(anna.id(), bert);
+  }
+
+  @Test
+  void typesOfAnInvitationSurviveARestartAndAChangeReachesOtherWorkers() throws Exception {
+    Machine first = founder();
+    Invitation invitation = first.membership.invite(RENDER);
+    Machine anna = restart(first);
+    Machine carl = joined("carl", anna.membership.invite(GPUS));
+    Machine bert = joined("bert", at(anna, invitation));
+    bert.connect(carl);
+    assertThat(carl.membership.rightsOf(bert.id())).contains(RENDER);
+    assertThat(bert.membership.rightsOf(carl.id())).contains(GPUS);
+    assertThatThrownBy(() -> bert.membership.setTypes(bert.id(), List.of())).hasMessageContaining("Only an administrator");
+    assertThatThrownBy(() -> anna.membership.appoint(bert.id())).hasMessageContaining("cannot be an administrator");
+    carl.connect(anna);
+
+    anna.membership.setTypes(bert.id(), GPUS.types());
+
+    await().atMost(SOON).untilAsserted(() -> assertThat(carl.membership.rightsOf(bert.id())).contains(Rights.parse(",embed")));
+  }
+
+  @Test
+  void removalOfAPoolDisconnectsItsMachinesAndSparesOtherPools() throws Exception {
+    Machine anna = founder();
+    Invitation gpus = Invitation.parse(anna.membership.invite(GPUS).toLine());
+    Invitation other = anna.membership.invite(Rights.parse("cpus,render"));
+    Machine bert = joined("bert", gpus);
+    Machine carl = joined("carl", gpus);
+    bert.connect(anna);
+    carl.connect(anna);
+    assertThatThrownBy(() -> anna.membership.remove(bert.id())).hasMessageContaining("whole pool");
+
+    anna.membership.remove(requireNonNull(gpus.ticket()).poolKey().peerId());
+
+    await().atMost(SOON).until(() -> bert.host.connectedPeers().isEmpty() && carl.host.connectedPeers().isEmpty());
+    assertThat(anna.membership.members()).containsExactly(anna.id());
+    assertThatThrownBy(() -> bert.connect(anna)).isInstanceOf(IOException.class);
+    assertThat(bert.membership.isRemoved()).isTrue();
+    assertThatThrownBy(() -> joined("dora", gpus)).hasMessageContaining("was removed");
+    joined("emil", other).connect(anna);
+  }
+
+  @Test
+  void keyOfAPoolIsNoMemberAndCannotRedeemAnInvitation() throws Exception {
+    Machine anna = founder();
+    KeyPair pool = requireNonNull(anna.membership.invite(GPUS).ticket()).poolKey();
+    Invitation single = anna.membership.invite(RENDER);
+
+    assertThatThrownBy(() -> Newcomer.join(single, pool, file("evil"))).hasMessageContaining("not valid");
+    assertThat(anna.membership.isMember(pool.peerId())).isFalse();
+    assertThat(anna.membership.rightsOf(pool.peerId())).contains(GPUS);
+  }
+
+  @Test
+  void repeatedRemovalTakesNoRoom() throws Exception {
+    Machine anna = founder();
+    Machine bert = invited("bert", anna);
+
+    anna.membership.remove(bert.id());
+    anna.membership.remove(bert.id());
+
+    assertThat(anna.membership.removalCounts()).containsEntry(bert.id(), 1);
+  }
+
+  @Test
+  void thousandMachinesOfAPoolLeaveNothingBehind() throws Exception {
+    Machine anna = founder();
+    Invitation gpus = anna.membership.invite(GPUS);
+    byte[] stored = anna.file.read();
+    Machine stays = joined("stays", gpus);
+    stays.connect(anna);
+    await().atMost(SOON).until(() -> anna.host.isConnected(stays.id()));
+    for (int number = 0; number < 1_000; number++) {
+      PeerId visitor = PeerId.ofPublicKey(("visitor-" + number).getBytes(UTF_8));
+      anna.membership.learn(visitor, List.of(MemberList.poolProof(requireNonNull(gpus.ticket()), visitor)));
+      anna.names.heard(visitor, "visitor-" + number, now);
+    }
+    assertThat(anna.membership.members()).hasSize(1_002);
+
+    now = now.plus(PoolMachines.MAX_ABSENCE).plusSeconds(1);
+
+    assertThat(anna.membership.members()).containsExactly(anna.id(), stays.id());
+    assertThat(anna.names.peers()).isSubsetOf(anna.id(), stays.id());
+    assertThat(anna.file.read()).isEqualTo(stored);
+  }
+
+  @Test
+  void addressOfAnAdministratorIsNotDisplacedByOtherMembers() throws Exception {
+    PeerId anna = KeyPair.generate(random).peerId();
+    Multiaddr place = Multiaddr.parse("/ip4/192.0.2.1/tcp/4001");
+    List<Multiaddr> stored = List.of(place.withPeer(anna.toMultihash()));
+
+    for (int visit = 0; visit < 50; visit++) {
+      stored = MemberAddresses.with(stored, KeyPair.generate(random).peerId(), List.of(place), List.of(anna));
+    }
+
+    assertThat(stored).startsWith(place.withPeer(anna.toMultihash())).hasSize(33);
+  }
+
+  @Test
+  void hostNameInAnInvitationStaysUnresolved() throws Exception {
+    Machine anna = founder();
+    Multiaddr named = Multiaddr.parse(anna.address().toString().replace("/ip4/127.0.0.1", "/dns4/localhost"));
+    Invitation line = anna.membership.invite(RENDER);
+    Machine bert = joined("bert", new Invitation(line.key(), anna.id(), List.of(named.withoutPeer()), line.ticket()));
+
+    bert.host.connect(named, SOON);
+    await().atMost(SOON).until(() -> !bert.file.load().addresses().isEmpty());
+
+    Membership again = restart(bert).membership;
+    assertThat(again.addresses()).startsWith(named);
+    assertThat(again.bootstrapAddresses()).containsExactly(named);
   }
 
   private Machine given(String name, PreSharedKey... keys) throws Exception {

@@ -1,5 +1,6 @@
 package io.grapevine.rest.network;
 
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.Job;
@@ -29,7 +30,7 @@ class MembersTest extends RestTest {
 
   @Test
   void invitationHasTheLineToPaste() throws Exception {
-    HttpResponse<String> response = post("/api/v1/network/invitations", "");
+    HttpResponse<String> response = post("/api/v1/network/invitations", "{\"member\":true}");
 
     assertThat(response.statusCode()).isEqualTo(201);
     JsonNode invitation = json(response);
@@ -110,14 +111,36 @@ class MembersTest extends RestTest {
 
     JsonNode body =
         problem(
-            post("/api/v1/network/invitations", ""),
+            post("/api/v1/network/invitations", "{\"member\":true}"),
             409,
             "members-fixed",
             "Members cannot be changed here");
     assertThat(body.path("detail").asString()).isEqualTo("The key comes from a file.");
   }
 
-  private java.util.List<String> names() throws Exception {
+  @Test
+  void invitationNeedsEitherTypesOrAllRights() throws Exception {
+    for (String body : List.of("", "{}", "{'types':[]}", "{'member':false}", "{'types':['a'],'member':true}", "{'pool':'gpus','member':true}", "{'types':['a,b']}", "{'types':[null]}")) {
+      assertThat(post("/api/v1/network/invitations", body.replace('\'', '"')).statusCode()).as(body).isEqualTo(400);
+    }
+  }
+
+  @Test
+  void poolIsListedWithItsCurrentTypesUntilItIsRemoved() throws Exception {
+    var invited = post("/api/v1/network/invitations", "{\"types\":[\"embed\"],\"pool\":\"gpus\"}");
+    assertThat(json(invited).path("singleUse").asBoolean()).isFalse();
+
+    var changed = send(to("/api/v1/network/members/" + FakeMembers.POOL + "/types").header("Content-Type", "application/json").PUT(BodyPublishers.ofString("{\"types\":[\"render\"]}")));
+
+    assertThat(changed.statusCode()).isEqualTo(204);
+    JsonNode pool = json(get("/api/v1/network/members")).at("/pools/0");
+    assertThat(pool.path("name").asString()).isEqualTo("gpus");
+    assertThat(pool.path("types")).hasToString("[\"render\"]");
+    assertThat(delete(FakeMembers.POOL.toString()).statusCode()).isEqualTo(204);
+    assertThat(json(get("/api/v1/network/members")).path("pools")).isEmpty();
+  }
+
+  private List<String> names() throws Exception {
     return json(get("/api/v1/network/members"))
         .path("items")
         .valueStream()
