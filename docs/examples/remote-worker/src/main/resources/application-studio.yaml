@@ -1,5 +1,3 @@
 grapevine:
   network:
     listen: /ip4/0.0.0.0/tcp/4101
-  jobs:
-    remote-types: render
