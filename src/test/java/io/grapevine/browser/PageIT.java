@@ -507,6 +507,19 @@ class PageIT extends PageFixture {
   }
 
   @Test
+  void poolIsListedWithItsTypes() {
+    browser.open(page("laptop") + "#/add");
+    browser.see("Members");
+
+    browser.fill("Work types", "render embed");
+    browser.fill("Pool", "gpus");
+    browser.click("Invite a worker");
+
+    browser.see("each machine that has it can join");
+    browser.see("gpus embed, render Remove the pool");
+  }
+
+  @Test
   void removedMachineIsNoMemberAnyMore(@TempDir Path folder) throws Exception {
     KeyPair phone = KeyPair.generate(new SecureRandom());
     Invitation invitation = peer("laptop").getBean(NetworkMembers.class).invite(Rights.FULL);

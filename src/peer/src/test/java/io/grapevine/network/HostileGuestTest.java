@@ -1,5 +1,7 @@
 package io.grapevine.network;
 
+import io.grapevine.network.wire.WorkMessage;
+import java.net.InetSocketAddress;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.coordination.monitoring.JobTracing;
@@ -75,7 +77,7 @@ class HostileGuestTest {
     file.create(PreSharedKey.generate(new SecureRandom()), MemberList.found(key, nonce).admit(key, hostile.id(), new Rights(List.of(OWN), ""), nonce));
     membership = Membership.load(key, file, InstantSource.system());
     guests = new Guests(key.peerId(), membership, Set.of(), null);
-    context = new NetworkContext(new PeerNetwork(victim.host(), new DirectGossip(), Optional.empty()), new NetworkConfig(PeerSettings.spool(), Set.of(), guests), events, NetworkObserver.NONE, JobTracing.NONE);
+    context = new NetworkContext(new PeerNetwork(victim.host(), new DirectGossip(), Optional.empty()), new NetworkConfig(PeerSettings.spool(), Set.of(), guests, true), events, NetworkObserver.NONE, JobTracing.NONE);
     new GossipSubscriber(context).start(Set.of(OWN));
   }
 
@@ -126,7 +128,7 @@ class HostileGuestTest {
     try (var stream = new RawWorkStream(hostile.open(victim, Topics.WORK_PROTOCOL))) {
       stream.send(hostile.award(new AttemptId(JobId.at(1, 2, 3), 1), RawPeer.NEVER_BID, 1, payload));
 
-      assertThatThrownBy(stream::read).isInstanceOf(IOException.class);
+      assertThat(stream.read()).isEqualTo(new WorkMessage.Reset());
     }
     assertThat(events.workerEvents).isEmpty();
   }
@@ -179,7 +181,7 @@ class HostileGuestTest {
   private void publishOfferAndOutcome() throws IOException {
     publish(Topics.offers(OWN), OfferCodec.encode(offer(1, OWN, hostile.id()), new byte[0]));
     KeyPair second = KeyPair.generate(new SecureRandom());
-    publish(Topics.OUTCOMES, Messages.sealed(second, values.outcome(second.peerId(), second)).encoded().array());
+    publish(Topics.OUTCOMES, Messages.sealed(second, values.outcome(second.peerId(), second)).signed().array());
   }
 
   private void publish(String topic, byte[] message) throws IOException {

@@ -19,9 +19,10 @@ import java.util.Set;
 /** Starts networks, each on a port of its own on loopback, for the contract to be tried on. */
 @FunctionalInterface
 public interface Networks {
-  /** The limits of a peer without settings. */
   Membership OPEN = Membership.unlisted(KeyPair.fromSeed(new byte[32]), List.of());
   Guests NO_GUESTS = new Guests(KeyPair.fromSeed(new byte[32]).peerId(), OPEN, Set.of(), null);
+
+  /** The limits of a peer without settings. */
   NetworkConfig CONFIG = new NetworkConfig(PeerSettings.spool(), Set.of(), NO_GUESTS, true);
 
   /** On the own stack. */

@@ -185,6 +185,21 @@ class DeploymentTest {
   }
 
   @Test
+  void poolOfAnApplicationAdmitsOneWorkerAfterAnother() throws Exception {
+    var application = start("a", OnlyHere.class);
+    Membership members = application.getBean(Membership.class);
+    JobClient jobs = jobs(application);
+    assertThatThrownBy(() -> members.invite(Rights.FULL)).hasMessageContaining("Name the types");
+    String line = members.invite(Rights.parse("gpus,day")).toLine();
+
+    for (String name : List.of("b", "c")) {
+      try (var _ = start(name, NewVersion.class, "grapevine.network.invitation=" + line)) {
+        assertThat(jobs.await(jobs.submit("day", name), PATIENCE).as(String.class)).isEqualTo(name);
+      }
+    }
+  }
+
+  @Test
   void peerWithTheKeyFileIsARemoteWorkerToo() {
     String key = "grapevine.network.key-file=" + data.resolve("swarm.key");
     var application = start("a", OnlyHere.class, key);

@@ -254,8 +254,7 @@ assertThatThrownBy(() -> client().fetch(neighbour.host().peerId(), DAY)).isInsta
   @Test
   void ledgerCannotBeFetchedByAGuest() throws Exception {
     heard(theirs, 3, Instant.now());
-    try (LedgerSync sync = LedgerSync.start(neighbour, theirs, away.host().peerId()::equals, CLOCK, NetworkObserver.NONE)) {
-      sync.serve();
+    try (LedgerSync _ = LedgerSync.start(neighbour, theirs, away.host().peerId()::equals, CLOCK, NetworkObserver.NONE)) {
       away.host().connect(neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(30));
       LedgerClient client = new LedgerClient(away, own, CLOCK, Duration.ofSeconds(30));
 

@@ -1,5 +1,6 @@
 package io.grapevine.rest.network;
 
+import java.util.Optional;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.KnownPeer;
@@ -143,15 +144,7 @@ final class MemberController {
                     .thenComparing(MemberView::name, Comparator.nullsLast(String::compareTo))
                     .thenComparing(MemberView::peerId))
             .toList(),
-        members.pools().stream()
-            .map(
-                it ->
-                    new PoolView(
-                        it.toString(),
-                        poolOf(it),
-                        typesOf(it),
-                        members.inviterOf(it).map(PeerId::toString).orElse(null)))
-            .toList(),
+        members.pools().stream().flatMap(it -> pool(it).stream()).toList(),
         removed(),
         members.isPrivate());
   }
@@ -171,6 +164,15 @@ final class MemberController {
     versions.values().removeIf(version -> !Version.isValid(version));
     versions.put(names.self(), Version.CURRENT);
     return versions;
+  }
+
+  /** Empty if the pool has just been removed. */
+  private Optional<PoolView> pool(PeerId id) {
+    String name = poolOf(id);
+    List<String> types = typesOf(id);
+    return name == null || types == null
+        ? Optional.empty()
+        : members.inviterOf(id).map(by -> new PoolView(id.toString(), name, types, by.toString()));
   }
 
   private List<RemovedView> removed() {
@@ -237,11 +239,7 @@ final class MemberController {
 
   record TypesRequest(@Nullable List<String> types, @Nullable Boolean member) {}
 
-  record PoolView(
-      String peerId,
-      @Nullable String name,
-      @Nullable List<String> types,
-      @Nullable String invitedBy) {}
+  record PoolView(String peerId, String name, List<String> types, String invitedBy) {}
 
   record Members(
       List<MemberView> items,
