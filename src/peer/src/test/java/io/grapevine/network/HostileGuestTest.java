@@ -1,5 +1,9 @@
 package io.grapevine.network;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import io.grapevine.job.ListTypes;
 import io.grapevine.network.wire.WorkMessage;
 import java.net.InetSocketAddress;
 import io.grapevine.coordination.KnownPeer;
@@ -117,7 +121,7 @@ class HostileGuestTest {
     PeerId invented = values.peer();
 
     assertThat(guests.isGuest(invented)).isTrue();
-    assertThat(guests.mayMake(invented, OWN)).isFalse();
+    assertThat(guests.mayDo(invented, OWN)).isFalse();
   }
 
   @Test
@@ -164,14 +168,28 @@ class HostileGuestTest {
     assertThat(directory.all()).extracting(WorkTypeDescription::type).containsExactly(OWN);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void childOrLastStepOfAnotherTypeFailsTheAttempt(boolean isLast) throws Exception {
+    membership.setTypes(hostile.id(), List.of(ScriptedRunner.ECHO));
+    String list = "{\"type\":\"echo\"}\n{\"type\":\"deploy\",\"last\":" + isLast + "}\n";
+    try (var requester = new OutgoingFixture(hostile, context.config())) {
+      requester.award(OutgoingFixture.attempt(1));
+      RawWorkStream stream = requester.stream();
+
+      requester.deliver(stream, OutgoingFixture.readAward(stream), Content.of(ListTypes.CHILDREN, list.getBytes(UTF_8)));
+
+      assertThatThrownBy(() -> requester.result(OutgoingFixture.attempt(1))).hasMessageContaining("not invited for the type deploy");
+    }
+  }
+
   @Test
-  void childMayHaveOnlyItsOwnTypeAndNoneAfterItsRemoval() throws Exception {
-    assertThat(guests.mayMake(hostile.id(), OWN)).isTrue();
-    assertThat(guests.mayMake(hostile.id(), FOREIGN)).isFalse();
+  void slotFromATimeWithMoreTypesGetsNoJob() throws Exception {
+    try (var requester = new OutgoingFixture(hostile, context.config())) {
+      requester.award(OutgoingFixture.attempt(1));
 
-    membership.remove(hostile.id());
-
-    assertThat(guests.mayMake(hostile.id(), OWN)).isFalse();
+      assertThat(requester.events.nextOfAttempt()).asString().contains("not invited for this type");
+    }
   }
 
   private Announcement announcement() {

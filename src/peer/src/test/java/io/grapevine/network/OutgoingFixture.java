@@ -42,12 +42,8 @@ final class OutgoingFixture implements AutoCloseable {
 
   final RecordedEvents events = new RecordedEvents();
   final PeerNetwork network = Networks.OWN.start();
-  final RawPeer worker = new RawPeer();
-  final OutgoingAttempts attempts =
-      new OutgoingAttempts(
-          new NetworkContext(
-              network, Networks.CONFIG, events, NetworkObserver.NONE, JobTracing.NONE),
-          this::open);
+  final RawPeer worker;
+  final OutgoingAttempts attempts;
 
   /** The requester takes a permit before it opens a stream. */
   final Semaphore dials = new Semaphore(1_000);
@@ -58,6 +54,12 @@ final class OutgoingFixture implements AutoCloseable {
   private final CountDownLatch isOver = new CountDownLatch(1);
 
   OutgoingFixture() throws IOException {
+    this(new RawPeer(), Networks.CONFIG);
+  }
+
+  OutgoingFixture(RawPeer worker, NetworkConfig config) throws IOException {
+    this.worker = worker;
+    attempts = new OutgoingAttempts(new NetworkContext(network, config, events, NetworkObserver.NONE, JobTracing.NONE), this::open);
     worker.serve(Topics.WORK_PROTOCOL, this::serve);
     network.host().connect(worker.id(), worker.host.addresses(), PATIENT);
   }
