@@ -37,8 +37,12 @@ class EndpointHandler(BaseHTTPRequestHandler):
 
     def do_POST(self):
         text = self.rfile.read(int(self.headers["Content-Length"])).decode()
-        status = self.receive_webhook(text) if self.path == "/hook" else self.work(json.loads(text))
-        headers = f"Content-Type: application/json\r\nConnection: close\r\nContent-Length: {len(text)}"
+        payload, media_type = json.loads(text), "application/json"
+        status = self.receive_webhook(text) if self.path == "/hook" else self.work(payload)
+        if status == 200 and "entries" in payload:
+            media_type = "application/vnd.grapevine.children"
+            text = "".join(json.dumps(entry) + "\n" for entry in payload["entries"])
+        headers = f"Content-Type: {media_type}\r\nConnection: close\r\nContent-Length: {len(text)}"
         self.wfile.write(f"HTTP/1.1 {status} -\r\n{headers}\r\n\r\n{text}".encode())
 
     def receive_webhook(self, text):
@@ -53,11 +57,14 @@ class EndpointHandler(BaseHTTPRequestHandler):
         return 200
 
     def work(self, payload):
-        """The payload says how long a run takes, how many attempts fail, and what the later ones answer."""
+        """The payload says how long a run takes, how many attempts fail, and what the later ones answer.
+
+        The answer repeats the payload. If that has `entries`, the answer is this list of children instead.
+        """
         run = {"at": time.time(), "job": self.headers["Grapevine-Job"], "worker": self.path[1:]}
         status = 500 if int(self.headers["Grapevine-Attempt"]) <= payload["failures"] else payload["status"]
         hung_up = select.select([self.connection], [], [], payload["seconds"])[0]
-        self.server.recorder.record("run", **run, end=time.time(), status=None if hung_up else status)
+        self.server.recorder.record("run", **run, payload=payload, end=time.time(), status=None if hung_up else status)
         return status
 
 
@@ -137,12 +144,15 @@ class ClusterPeer(Peer):
             assert time.monotonic() < end, f"{self.name} does not answer {method} {path}"
             time.sleep(1)
 
-    def jobs(self):
-        page = self.insist("GET", "jobs?limit=200")
-        yield from page["items"]
-        while page["nextCursor"]:
-            page = self.insist("GET", f"jobs?limit=200&cursor={page['nextCursor']}")
-            yield from page["items"]
+    def jobs(self, path="jobs?limit=200"):
+        """Yields the listed jobs and all of their descendants."""
+        pages = [self.insist("GET", path)]
+        while cursor := pages[-1]["nextCursor"]:
+            pages.append(self.insist("GET", f"{path}&cursor={cursor}"))
+        for job in (job for page in pages for job in page["items"]):
+            yield job
+            if job["children"]:
+                yield from self.jobs(f"jobs?limit=200&parent={job['id']}")
 
 
 class Cluster:

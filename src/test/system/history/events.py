@@ -2,7 +2,7 @@
 
 submit, cancel, retry, read   a request that was `sent` to a `peer`, with the `code` of the answer (0 for none)
 steered, pause, resume        the same for the work type "steered", whose queue has rules
-run                           a `worker` ran a `job` from `at` to `end`; the `status` is None if it hung up
+run                           a `worker` ran a `job` with its `payload` from `at` to `end`; `status` is None if it hung up
 hook                          a webhook has arrived; it is `genuine` if its signature is right
 fault                         a `target` was faulty from `began` to `at`
 silent, unready               a schedule or a peer has not recovered from the faults
@@ -63,6 +63,7 @@ class History:
         self.events = sorted(events, key=lambda event: event["at"])
         self.jobs = {event["job"]: event["views"][0] for event in self.of("final")}
         self.runs = group(self.of("run"), lambda run: run["job"])
+        self.children = group(self.jobs, lambda job_id: self.jobs[job_id]["parent"])
         self.ended = {
             job_id: seconds(job["finishedAt"]) if job.get("finishedAt") else math.inf
             for job_id, job in self.jobs.items()
@@ -84,8 +85,24 @@ class History:
     def of(self, *kinds):
         return [event for event in self.events if event["kind"] in kinds]
 
+    def lineage(self, job_id):
+        """Yields this job, the one that it retries, and so on."""
+        while job_id:
+            yield job_id
+            job_id = self.jobs.get(job_id, {}).get("retryOf")
+
+    def payload(self, job_id):
+        """The payload that the endpoint has seen for this job or one that it retries. It is empty if none has run."""
+        return next((self.runs[one][0]["payload"] for one in self.lineage(job_id) if one in self.runs), {})
+
+    def entries(self, job_id):
+        """The list of children that a run has returned, if any. The retry of a parent reuses it without a run."""
+        has_answered = any(run["status"] == 200 for one in self.lineage(job_id) for run in self.runs.get(one, []))
+        return self.payload(job_id).get("entries", []) if has_answered else []
+
     def summary(self):
         kinds = collections.Counter(event["kind"] for event in self.events)
         outcomes = collections.Counter((job["failure"] or {}).get("code", job["status"]) for job in self.jobs.values())
         ends = collections.Counter(attempt["end"] for job in self.jobs.values() for attempt in job["attempts"])
-        return f"Events: {dict(kinds)}\nOutcomes: {dict(outcomes)}\nAwards: {dict(ends)}"
+        parents = collections.Counter(job["status"] for job in self.jobs.values() if job["children"])
+        return f"Events: {dict(kinds)}\nOutcomes: {dict(outcomes)}\nAwards: {dict(ends)}\nParents: {dict(parents)}"

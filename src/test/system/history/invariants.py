@@ -26,6 +26,15 @@ def judge(history):
     return violations, [text for _, text in findings if isinstance(text, Note)]
 
 
+def result_of(payload):
+    """The result that a job must have, given that the endpoint repeats each payload without a list of children."""
+    if "entries" not in payload:
+        return payload
+    results = [result_of(entry["payload"]) for entry in payload["entries"] if not entry.get("last")]
+    last = payload["entries"][-1]
+    return last["payload"] | {"results": results} if last.get("last") else results
+
+
 @invariant
 def check_outcome(history):
     """No job is lost, all observers see the same outcome, and a result comes from a run of that job."""
@@ -36,12 +45,14 @@ def check_outcome(history):
             yield f"{job_id} was accepted or has run, but is not in the store"
         elif len(outcomes) > 1 or len({(view.get("status"), view.get("finishedAt")) for view in views}) > 1:
             yield f"{job_id} has several outcomes: {outcomes}, {[view.get('status') for view in views]}"
-        elif outcomes == {"SUCCEEDED"} and all(run["status"] != 200 for run in history.runs.get(job_id, [])):
-            yield f"{job_id} succeeded, but none of its runs did"
-        elif outcomes == {"SUCCEEDED"} and views[0]["result"]["json"].get("request") != views[0]["labels"].get(
-            "request"
-        ):
-            yield f"{job_id} has the result of another job"
+        elif outcomes == {"SUCCEEDED"}:
+            job, payload = views[0], history.payload(job_id)
+            if not history.entries(job_id) and all(run["status"] != 200 for run in history.runs.get(job_id, [])):
+                yield f"{job_id} succeeded, but none of its runs did"
+            elif not job["parent"] and payload.get("request") != job["labels"].get("request"):
+                yield f"{job_id} ran with the payload of another job"
+            elif job["result"]["json"] != result_of(payload):
+                yield f"{job_id} has the result of another job, or not those of its children in their order"
 
 
 @invariant
@@ -204,6 +215,61 @@ def check_idempotency(history):
     ).items():
         if len(jobs) > 1:
             yield f"the request or retry {origin} made {len(jobs)} jobs"
+
+
+@invariant
+def check_orphans(history):
+    """Each child comes from a list that its parent has returned, and has ended by the time that the parent ends."""
+    for parent, children in history.children.items():
+        listed = {entry["payload"]["request"] for entry in history.entries(parent)}
+        for child in children:
+            name = history.payload(child).get("request")
+            if parent not in history.jobs:
+                yield f"the parent {parent} of {child} is not in the store"
+            elif not listed or (name and name not in listed):
+                yield f"{child} is in no list that its parent {parent} has returned"
+            elif history.ended[parent] < history.ended[child] - SLACK:
+                yield f"{child} has outlived its parent {parent}"
+
+
+def families(history):
+    """Yields each job that has returned a list, with the ids of its ordinary children and of its last steps."""
+    for job_id, job in history.jobs.items():
+        if history.entries(job_id):
+            children, named = history.children.get(job_id, []), (job["children"] or {}).get("lastStep")
+            steps = [one for one in children if one == named or "results" in history.payload(one)]
+            yield job_id, [one for one in children if one not in steps], steps
+
+
+@invariant
+def check_children(history):
+    """No entry of a list becomes two children, and a parent succeeds only if each one has succeeded."""
+    for parent, children, _ in families(history):
+        listed = sum(not entry.get("last") for entry in history.entries(parent))
+        succeeded = sum(history.jobs[child]["status"] == "SUCCEEDED" for child in children)
+        if len(children) > listed or (history.jobs[parent]["status"] == "SUCCEEDED" and succeeded < listed):
+            yield f"{parent} has listed {listed} children, but has {len(children)}, of which {succeeded} succeeded"
+        for name, copies in group(children, lambda child: history.payload(child).get("request")).items():
+            if len(copies) > 1:
+                yield f"{parent} has made its child {name} more than once: {copies}"
+
+
+@invariant
+def check_last_step(history):
+    """A last step is made once, starts after the children have succeeded, and must succeed for its parent to do so."""
+    for parent, children, steps in families(history):
+        listed = sum(entry.get("last", False) for entry in history.entries(parent))
+        outcomes = [history.jobs[step]["status"] for step in steps]
+        if len(steps) > listed or (
+            history.jobs[parent]["status"] == "SUCCEEDED" and outcomes != ["SUCCEEDED"] * listed
+        ):
+            yield f"{parent} has listed {listed} last steps, but has {steps}, which are {outcomes}"
+        for step, child in itertools.product([step for step in steps if step in history.runs], children):
+            if (
+                history.jobs[child]["status"] != "SUCCEEDED"
+                or history.runs[step][0]["at"] < history.ended[child] - SLACK
+            ):
+                yield f"the last step {step} started before {child} had succeeded"
 
 
 @invariant

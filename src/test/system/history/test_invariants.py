@@ -28,7 +28,9 @@ def job(job_id, start, end, extra=(), **changes):
         "labels": {"schedule": "s"} if job_id == "a" else {},
         "attempts": [{"awardedAt": at(start)}],
         "after": [],
-        "retryOf": job_id,
+        "retryOf": f"before {job_id}",
+        "parent": None,
+        "children": None,
         "concurrencyKey": "k",
         "concurrencyLimit": 1,
         "callback": None,
@@ -43,7 +45,7 @@ def job(job_id, start, end, extra=(), **changes):
     view["attempts"] = [usual | {"award": n, "number": n} | one for n, one in enumerate(view["attempts"], 1)]
     sent = {"at": ord(job_id) / 100, "sent": ord(job_id) / 100, "code": 202, "body": {"concurrencyLimit": 1}}
     return [
-        {"job": job_id, "at": 2, "peer": "r0", **event}
+        {"job": job_id, "at": 2, "peer": "r0", "payload": {}, **event}
         for event in [
             {"kind": "submit", **sent},
             {"kind": "run", "at": start, "end": end, "status": 500, "worker": "w0"},
@@ -97,6 +99,25 @@ def turned_away(end, number, fault="unable", **changes):
     return job("b", 30, 40, faults, attempts=attempts, **changes)
 
 
+ONE, TWO = {"request": "p/0"}, {"request": "p/1"}
+LAST = {"request": "p/last", "results": [ONE, TWO]}
+LIST = {"entries": [{"payload": ONE}, {"payload": TWO}, {"payload": {"request": "p/last"}, "last": True}]}
+
+
+def member(job_id, start, end, payload, answer=200, **changes):
+    """A job of a tree, by default a child of "p" that has succeeded. Without an answer, it has never run."""
+    usual = {"parent": "p", "status": "SUCCEEDED", "result": {"json": payload}, "concurrencyKey": None}
+    _, run, final = job(job_id, start, end, **usual | changes)
+    return [run | {"status": answer, "payload": payload}, final] if answer else [final]
+
+
+def parent(job_id="p", **changes):
+    """A job that returns LIST at second 25, and ends at second 45."""
+    return member(job_id, 25, 45, LIST, **{"parent": None, "result": {"json": LAST}} | changes)
+
+
+FIRST, SECOND, STEP = member("c", 30, 32, ONE), member("d", 30, 35, TWO), member("e", 40, 41, LAST)
+TREE = parent() + FIRST + SECOND + STEP
 PAUSED = steer("resume", 5) + steer("pause", 25) + steer("resume", 35)
 VIOLATING = {
     "attempts": turned_away("WORK_FAILED", 2),
@@ -111,10 +132,13 @@ VIOLATING = {
     "after": job("b", 30, 40, after=["a"]),
     "cancel": job("b", 30, 40, [{"kind": "cancel", "code": 202}]),
     "ticks": job("b", 30, 40, labels={"schedule": "s"}),
-    "idempotency": job("b", 30, 40, retryOf="a"),
+    "idempotency": job("b", 30, 40, retryOf="before a"),
     "answers": job("b", 30, 40, [{"kind": "read", "code": 404, "problem": {}}]),
     "webhooks": job("b", 30, 40, callback="url"),
     "progress": job("b", 30, 40, status="QUEUED"),
+    "orphans": FIRST,
+    "children": parent(status="FAILED") + FIRST + member("f", 30, 32, ONE),
+    "last_step": TREE + member("f", 42, 43, LAST),
     "pause": PAUSED + steered("b", 30, 31),
     "rate": burst(RATE + 1, 30, 31),
     "unique": steered("b", 30, 31, [(2, 3)]) + steered("c", 40, 41, [(4, 5)]),
@@ -175,3 +199,41 @@ def test_awards_of_several_periods_may_start_together():
 
 def test_unique_key_may_be_freed_before_the_start():
     assert not violated(steered("b", 20, 31, [(2, 3), (21, 33)]) + steered("c", 40, 41, [(24, 25)]))
+
+
+def test_tree_may_succeed():
+    assert not violated(TREE)
+
+
+def test_retry_of_a_parent_may_succeed_without_a_run():
+    assert not violated(parent("o", status="FAILED") + parent(answer=None, retryOf="o") + FIRST + SECOND + STEP)
+
+
+def test_failed_attempt_must_leave_no_child():
+    assert violated(parent(status="FAILED", answer=500) + FIRST) == {"orphans"}
+
+
+def test_child_must_be_in_the_list_of_its_parent():
+    assert violated(parent(status="FAILED") + member("c", 30, 32, {"request": "q/0"})) == {"orphans"}
+
+
+def test_child_must_not_outlive_its_parent():
+    assert violated(parent(status="CANCELLED") + member("c", 30, 50, ONE)) == {"orphans"}
+
+
+def test_copy_of_a_child_is_found_even_if_it_has_never_run():
+    copy = member("f", 30, 32, ONE, answer=None, status="CANCELLED")
+    assert violated(parent(status="CANCELLED") + FIRST + SECOND + copy) == {"children"}
+
+
+def test_parent_must_not_succeed_without_a_child_or_its_last_step():
+    assert violated(parent() + FIRST + STEP) == {"children"}
+    assert violated(parent() + FIRST + SECOND) == {"last_step"}
+
+
+def test_last_step_must_wait_for_all_children():
+    assert violated(parent() + FIRST + SECOND + member("e", 33, 41, LAST)) == {"last_step"}
+
+
+def test_results_of_children_must_keep_their_order():
+    assert violated(parent(result={"json": LAST | {"results": [TWO, ONE]}}) + FIRST + SECOND + STEP) == {"outcome"}

@@ -1,7 +1,8 @@
 """What the clients do during the faults.
 
-Jobs of the type "work" combine the features of a job at random, and two schedules add more of them. The type
-"steered" exercises the rules of a queue: it has a rate limit, is paused now and then, and gets jobs with unique keys.
+Jobs of the type "work" combine the features of a job at random, and two schedules add more of them. Some end
+with a list of children, which may have children too. The type "steered" exercises the rules of a queue: it has a rate
+limit, is paused now and then, and gets jobs with unique keys.
 """
 
 import base64
@@ -108,7 +109,27 @@ class Workload:
         for probability, feature in features:
             if dice.random() < probability:
                 job |= feature
+        if dice.random() < 0.2:
+            job["payload"]["entries"] = self._random_entries(dice, name)
         return job
+
+    def _random_entries(self, dice, parent):
+        """Returns a list of children. Each has a name of its own, such as "3.14/2/last", to tell copies apart."""
+        entries = []
+        for place in [*range(dice.randint(1, 4)), *dice.choice([[], ["last"], ["last"]])]:
+            payload = {
+                "request": f"{parent}/{place}",
+                "seconds": dice.choice([0, 0, 0.2, 2]),
+                "failures": dice.choice([0, 0, 0, 1]),
+                "status": dice.choice([200] * 19 + [422]),
+            }
+            entry = {"type": "work", "payload": payload, "maxAttempts": dice.choice([1, 8, 8, 8])}
+            if place == "last":
+                entry |= {"last": True, "resultsIn": "results"}
+            elif "/" not in parent and dice.random() < 0.2:
+                payload["entries"] = self._random_entries(dice, payload["request"])
+            entries.append(entry)
+        return entries
 
     def _request(self, kind, peer, path, body=None, headers=()):
         sent = time.time()
