@@ -147,12 +147,14 @@ class PackageArrows {
           "com.fasterxml.jackson.annotation");
 
   @ArchTest
-  static final ArchRule coordinationHasJsonOnlyForHistories =
+  static final ArchRule coordinationHasJsonOnlyForHistoriesAndChildren =
       noClasses()
           .that()
           .resideInAPackage(named("coordination"))
           .and()
           .resideOutsideOfPackage(named("coordination.journal"))
+          .and()
+          .haveNameNotMatching(".*[.](ChildList|JoinedResults)([$].*)?")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("..jackson..");
@@ -272,7 +274,20 @@ class PackageArrows {
           "com.zaxxer.hikari",
           "org.sqlite",
           "org.postgresql",
+          "com.fasterxml.jackson",
+          "tools.jackson",
           "org.slf4j");
+
+  @ArchTest
+  static final ArchRule storageHasJsonOnlyForTheStateOfParents =
+      noClasses()
+          .that()
+          .resideInAPackage(named("storage"))
+          .and()
+          .doNotHaveSimpleName("ParentState")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage("..jackson..");
 
   @ArchTest
   static final ArchRule onlyTheOuterLayersUseSpring =

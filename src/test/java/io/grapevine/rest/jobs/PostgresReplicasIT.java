@@ -232,7 +232,6 @@ class PostgresReplicasIT {
     String results = "batches/" + id(peers.post("b", "batches", ANN, items)) + "/results";
     assertThat(peers.send(peers.to("a", results, ANN)).body()).isEmpty();
 
-    // At most one of the two requesters claims the batch.
     try (Stream<String> atA = peers.lines(peers.to("a", results + "?follow=true", ANN));
         Stream<String> atB = peers.lines(peers.to("b", results + "?follow=true", ANN))) {
       start("c", "--grapevine.process.commands.late.arguments=cat");
@@ -384,11 +383,11 @@ class PostgresReplicasIT {
   }
 
   @Test
-  void streamedResultsOfAnUnfinishedJobNeedItsRequester() {
+  void readsOfAnUnfinishedJobDoNotNeedItsRequester() {
     String job = jobOfADeadRequester(2);
 
     String results = job.replace("jobs/", "batches/") + "/results";
-    assertThat(peers.send(peers.to("a", results, ANN)).body()).contains("requester-unreachable");
+    assertThat(peers.send(peers.to("a", results, ANN)).body()).contains("batch-not-found");
     assertThat(statusCode(peers.to("a", job + "/payload", ANN))).isEqualTo(200);
   }
 

@@ -89,7 +89,10 @@ abstract class ChangeCommand implements Callable<Integer> {
 
   @Command(name = "retry", description = "Retry dead jobs, and print the ids of the new jobs.")
   static final class Retry extends ChangeCommand {
-    @Option(names = {"-o", "--option"}, paramLabel = "NAME=VALUE", description = "A new timeout, attemptTimeout, maxAttempts or backoff.")
+    @Option(
+        names = {"-o", "--option"},
+        paramLabel = "NAME=VALUE",
+        description = "A new timeout, attemptTimeout, maxAttempts or backoff.")
     List<String> options = new ArrayList<>();
 
     Retry(Terminal terminal, PeerClient peer) {

@@ -94,7 +94,14 @@ abstract class InspectCommand implements Callable<Integer> {
       field("Parent", text(job, "parent"));
       JsonNode children = job.path("children");
       if (children.isObject()) {
-        field("Children", "%s, of which %s succeeded, %s failed, %s running".formatted(text(children, "total"), text(children, "succeeded"), text(children, "failed"), text(children, "running")));
+        field(
+            "Children",
+            "%s, of which %s succeeded, %s failed, %s running"
+                .formatted(
+                    text(children, "total"),
+                    text(children, "succeeded"),
+                    text(children, "failed"),
+                    text(children, "running")));
         field("", "To list them: grapevine jobs --parent " + text(job, "id"));
         field("Last step", text(children, "lastStep"));
       }

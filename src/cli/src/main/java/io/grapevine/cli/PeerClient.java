@@ -1,7 +1,7 @@
 package io.grapevine.cli;
 
-import io.grapevine.job.JobId;
 import io.grapevine.coordination.machine.AddressFile;
+import io.grapevine.job.JobId;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -124,9 +124,16 @@ final class PeerClient {
     return latestRetry(retry.get());
   }
 
-  /** Encodes options of the form NAME=VALUE. Only the first equals sign separates, as in label=team=search. */
+  /**
+   * Encodes options of the form NAME=VALUE. Only the first equals sign separates, as in
+   * label=team=search.
+   */
   static String query(List<String> options) {
-    return String.join("&", options.stream().map(it -> URLEncoder.encode(it, StandardCharsets.UTF_8).replaceFirst("%3D", "=")).toList());
+    return String.join(
+        "&",
+        options.stream()
+            .map(it -> URLEncoder.encode(it, StandardCharsets.UTF_8).replaceFirst("%3D", "="))
+            .toList());
   }
 
   static String parameter(String name, Object value) {

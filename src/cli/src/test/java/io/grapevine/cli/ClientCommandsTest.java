@@ -348,7 +348,9 @@ class ClientCommandsTest {
     answer(200, Map.of("id", JOB, "parent", "root", "children", children));
 
     assertThat(run("show ID")).isZero();
-    assertThat(user.out()).contains("Parent      root", "9, of which 3 succeeded, 2 failed, 1 running", "--parent " + JOB);
+    assertThat(user.out())
+        .contains(
+            "Parent      root", "9, of which 3 succeeded, 2 failed, 1 running", "--parent " + JOB);
   }
 
   private int run(String command) {

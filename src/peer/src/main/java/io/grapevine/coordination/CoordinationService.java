@@ -125,15 +125,18 @@ public interface CoordinationService {
   void runNow(JobId id);
 
   /**
-   * Deletes finished jobs with their children, payloads, results and logs, except those whose result a
-   * successor still needs. Returns the ids of the deleted ones.
+   * Deletes finished jobs with their children, payloads, results and logs, except those whose
+   * result a successor still needs. Returns the ids of the deleted ones.
    */
   Set<JobId> delete(List<JobId> ids);
 
   /** Explains to a client why {@link #delete} has left a job. */
   static String whyNotDeleted(Job job) {
-    if (job.spec().parent() != null) {return "The job is a child of %s, and is deleted with it.".formatted(job.spec().parent());}
-if (!job.spec().isPlain()) { return "A live job cannot be deleted. It is removed by itself later.";
+    if (job.spec().parent() != null) {
+      return "The job is a child of %s, and is deleted with it.".formatted(job.spec().parent());
+    }
+    if (!job.spec().isPlain()) {
+      return "A live job cannot be deleted. It is removed by itself later.";
     }
     return job.status().isFinal()
         ? "Another job still needs this one. Delete it when that job has ended."

@@ -8,7 +8,8 @@ import java.util.Set;
 public interface PayloadInspector extends WorkHandler {
   /**
    * The requirements that follow from a payload, such as the model that it names. A job has the
-   * hard ones, except for attributes that its client requires itself. Called for each payload that is submitted.
+   * hard ones, except for attributes that its client requires itself. Called for each payload that
+   * is submitted.
    */
   default Requirements requirements(Content payload) {
     return Requirements.NONE;

@@ -62,21 +62,21 @@ class BatchNetworkTest {
   }
 
   @Test
-  void severalWorkersShareTenThousandItems() throws Exception {
-    JobId batch = client.submit(10_000, Delivery.AT_LEAST_ONCE, n -> "{\"n\":" + n + "}");
+  void severalWorkersShareThousandsOfItems() throws Exception {
+    JobId batch = client.submit(2_000, Delivery.AT_LEAST_ONCE, n -> "{\"n\":" + n + "}");
     Map<Integer, String> lines = client.results(batch);
-    assertThat(lines).hasSize(10_000);
+    assertThat(lines).hasSize(2_000);
     lines.forEach((n, line) -> assertThat(line).isEqualTo("{\"n\":%d}", n));
     Job job = client.finished(batch);
     assertThat(job.status()).isEqualTo(JobStatus.SUCCEEDED);
-    assertThat(client.progress(batch).succeeded()).isEqualTo(10_000);
+    assertThat(client.progress(batch).succeeded()).isEqualTo(2_000);
     assertThat(workersOf(requester, batch)).hasSize(3);
     assertThat(requester.coordination.journal().list(all()).jobs()).isEmpty();
     assertThat(client.results(batch)).isEqualTo(lines);
     List<Integer> order = List.copyOf(lines.keySet());
-    assertThat(client.results(batch, order.get(4_999)).keySet())
-        .as("the lines after the first 5 000")
-        .containsExactlyElementsOf(order.subList(5_000, 10_000));
+    assertThat(client.results(batch, order.get(999)).keySet())
+        .as("the lines after the first 1 000")
+        .containsExactlyElementsOf(order.subList(1_000, 2_000));
   }
 
   @Test

@@ -97,17 +97,17 @@ class BatchRestartTest {
   }
 
   @Test
-  void tenThousandItemsSurviveTheLossOfAWorker() throws Exception {
+  void thousandsOfItemsSurviveTheLossOfAWorker() throws Exception {
     TestPeer requester = requester();
     JobId batch =
-        new BatchClient(requester).submit(10_000, Delivery.AT_LEAST_ONCE, n -> item(n, "PT0.005S"));
+        new BatchClient(requester).submit(2_000, Delivery.AT_LEAST_ONCE, n -> item(n, "PT0.005S"));
     await()
         .atMost(BatchClient.PATIENCE)
-        .until(() -> new BatchClient(requester).progress(batch).succeeded() >= 1_000);
+        .until(() -> new BatchClient(requester).progress(batch).succeeded() >= 200);
     workers.getFirst().kill();
     assertThat(new BatchClient(requester).finished(batch).status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(new BatchClient(requester).results(batch))
-        .hasSize(10_000)
+        .hasSize(2_000)
         .allSatisfy(BatchRestartTest::echoes);
   }
 

@@ -232,8 +232,6 @@ class OutgoingAttemptsTest {
     assertThat(received.slotFor()).isEqualTo(OutgoingFixture.SLOT_TIME);
   }
 
-
-
   @Test
   void largeResultOnTheSharedStreamIsInvalid() throws Exception {
     shared.send(

@@ -1,6 +1,5 @@
 package io.grapevine.coordination.peer;
 
-import static java.util.Objects.requireNonNull;
 import static io.grapevine.limits.Comparables.min;
 import static java.util.Objects.requireNonNullElse;
 
@@ -176,7 +175,6 @@ final class RequestAdmission {
         : Optional.empty();
   }
 
-  
   private Optional<Submission> checkScheduling(JobOptions options) {
     Optional<String> option = schedulingOption(options);
     if (option.isPresent() && options.delivery() == Delivery.LIVE) {

@@ -103,7 +103,6 @@ class RequestAdmissionTest {
   void modelInPayloadIsRequiredOfTheWorker() {
     String item = ITEM.formatted("tiny");
     assertThat(hard(submit(Content.JSON, item))).containsExactly(TINY);
-    
   }
 
   @Test

@@ -43,8 +43,6 @@ class HandlerCatalogTest {
     return catalog.check(TestHandler.TYPE, Runs.json(payload));
   }
 
-
-
   @Test
   void validPayloadHasNoErrors() {
     assertThat(check("{\"url\": \"b\", \"tags\": [\"c\"]}")).isEmpty();

@@ -60,7 +60,8 @@ class CrawlsTest extends RestTest {
   }
 
   @Test
-  void crawlIsABatchOfItsStartPages() throws Exception {service.given(submitted());
+  void crawlIsABatchOfItsStartPages() throws Exception {
+    service.given(submitted());
     service.answerNext(accepted());
 
     HttpResponse<String> answer =

@@ -76,7 +76,8 @@ class BatchesTest extends RestTest {
   }
 
   @Test
-  void batchHasOneItemPerLine() throws Exception {service.given(submitted(ID));
+  void batchHasOneItemPerLine() throws Exception {
+    service.given(submitted(ID));
     service.answerNext(new Submission.Accepted(batch()));
 
     HttpResponse<String> answer =
