@@ -36,7 +36,6 @@ public interface JobNetwork extends AutoCloseable {
    * Streams a piece of a result before the attempt ends. It blocks while the requester applies
    * backpressure.
    *
-   * @param position the offset of the piece in the result
    * @throws IOException if the stream that carried the earlier pieces has ended
    */
   void sendOutput(Assignment assignment, String mediaType, Bytes piece)

@@ -304,12 +304,11 @@ public final class Scheduler {
   private WaitReason waitReason(JobId id, List<Refusal> limits, Instant now) {
     if (limits.isEmpty()) {
       WaitReason reason = dispatcher.waitReason(id, now);
-      if (reason.cause() == WaitReason.Cause.RETRY
-          && jobs.get(id) instanceof JobAttempts job
-          && job.awaitsOtherSchema()) {
+      JobAttempts job = jobs.get(id);
+      if (reason.cause() == WaitReason.Cause.RETRY && job != null && job.awaitsOtherSchema()) {
         return new WaitReason(WaitReason.Cause.MISMATCH, List.of(), reason.refusals(), 1);
       }
-      return reason.cause() == WaitReason.Cause.RETRY && jobs.get(id) instanceof JobAttempts job
+      return reason.cause() == WaitReason.Cause.RETRY && job != null
           ? new WaitReason(reason.cause(), List.of(), reason.refusals(), 1, job.pauseLeft(now))
           : reason;
     }

@@ -615,7 +615,8 @@ long maxBytes = context.policy().maxTreeBytes();
     JobEvent.FannedOut start = job.history().getLast() instanceof JobEvent.FannedOut it ? it : null;
     Outcome delivery = start == null ? null : start.delivery();
     Receipt receipt = null;
-    if (start != null && delivery != null && delivery.receipt() instanceof Receipt it) {
+    if (start != null && delivery != null && delivery.receipt() != null) {
+      Receipt it = delivery.receipt();
       receipt =
           new Receipt(
               it.attempt(),

@@ -121,8 +121,9 @@ public final class BatchResultsController {
   private int writeAfter(JobId parent, int after, boolean onlyFailures, OutputStream out)
       throws IOException {
     int sent = after;
-    for (List<JobTrees.Ended> page;
-        !(page = journal.trees().endedAfter(parent, sent)).isEmpty(); ) {
+    for (List<JobTrees.Ended> page = journal.trees().endedAfter(parent, sent);
+        !page.isEmpty();
+        page = journal.trees().endedAfter(parent, sent)) {
       for (JobTrees.Ended child : page) {
         if (!onlyFailures || child.failure() != null) {
           write(child, out);
