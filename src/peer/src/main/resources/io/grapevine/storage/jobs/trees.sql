@@ -9,8 +9,8 @@ SELECT parent FROM jobs WHERE parent IS NOT NULL AND counted IS NULL AND outcome
 -- name: due_parents
 -- A parent has a step to take when its time has come, when a child has ended, or when it was cancelled.
 -- The recursion is a loose index scan, which reads one uncounted child of each parent.
-WITH RECURSIVE uncounted(parent) AS (
-  SELECT (${uncounted_parents} ORDER BY parent LIMIT 1)
+WITH RECURSIVE uncounted AS (
+  SELECT (${uncounted_parents} ORDER BY parent LIMIT 1) AS parent
   UNION ALL SELECT (${uncounted_parents} AND parent > uncounted.parent ORDER BY parent LIMIT 1) FROM uncounted WHERE parent IS NOT NULL)
 SELECT job FROM (SELECT job FROM fan_outs WHERE wake_at <= ? AND ${is_mine} ORDER BY wake_at LIMIT 100) timed
 UNION ALL SELECT parent FROM (
