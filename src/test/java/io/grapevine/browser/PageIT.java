@@ -508,7 +508,8 @@ class PageIT extends PageFixture {
 
   @Test
   void poolIsListedWithItsTypes() {
-    browser.open(page("laptop") + "#/add");
+    browser.open(page("laptop"));
+    browser.click("Add a machine");
     browser.see("Members");
 
     browser.fill("Work types", "render embed");
