@@ -1,6 +1,5 @@
 package io.grapevine.browser;
 
-import io.grapevine.membership.Rights;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -30,6 +29,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.membership.MemberList;
 import io.grapevine.membership.MembershipException;
+import io.grapevine.membership.Rights;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.Peer;
@@ -300,7 +300,8 @@ public abstract class PageFixture {
         KeyPair first = KeyFile.loadOrCreate(data.resolve("laptop", "peer.key"));
         Digest nonce = Digest.of(new byte[0]);
         PeerId member = KeyFile.loadOrCreate(identity).peerId();
-        file.create(NETWORK_KEY, MemberList.found(first, nonce).admit(first, member, Rights.FULL, nonce));
+        file.create(
+            NETWORK_KEY, MemberList.found(first, nonce).admit(first, member, Rights.FULL, nonce));
       }
       return identity;
     } catch (IOException | MembershipException broken) {

@@ -1,6 +1,5 @@
 package io.grapevine.browser;
 
-import io.grapevine.membership.Rights;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -16,6 +15,7 @@ import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.membership.Invitation;
 import io.grapevine.membership.NetworkMembers;
+import io.grapevine.membership.Rights;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.network.membership.Newcomer;
 import io.grapevine.starter.Peer;

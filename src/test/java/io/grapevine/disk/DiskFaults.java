@@ -1,10 +1,10 @@
 package io.grapevine.disk;
 
-import io.grapevine.membership.Rights;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.membership.NetworkMembers;
+import io.grapevine.membership.Rights;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.network.membership.Newcomer;

@@ -1,11 +1,9 @@
 package io.grapevine.system;
 
-import io.grapevine.storage.sql.TestPostgres;
-import org.springframework.boot.SpringBootVersion;
-import org.junit.jupiter.params.provider.MethodSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.storage.sql.TestPostgres;
 import io.grapevine.testing.PackagedJar;
 import io.grapevine.testing.Programs;
 import java.io.IOException;
@@ -37,7 +35,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.SpringBootVersion;
 import org.springframework.util.FileSystemUtils;
 
 /**
@@ -164,21 +164,27 @@ class ExampleApplicationIT {
         .doesNotContain("Tomcat", "ERROR", "NoClassDefFoundError");
   }
 
-  @Test void applicationOnPostgresCanExcludeSqlite() throws Exception {
-String store = "--grapevine.storage.url=" + TestPostgres.freshUrl();
-copySources(null);
-String exclusion = "<exclusions><exclusion><groupId>org.xerial</groupId><artifactId>sqlite-jdbc</artifactId></exclusion></exclusions>";
-runMaven(withDashboard(pom("starter-webmvc")).replace(VERSION + "</version>", VERSION + "</version>" + exclusion));
-// With the driver, the start would look for unfinished jobs in this file.
-Files.createFile(Files.createDirectories(project.resolve("grapevine-data/1")).resolve("grapevine.db"));
+  @Test
+  void applicationOnPostgresCanExcludeSqlite() throws Exception {
+    String store = "--grapevine.storage.url=" + TestPostgres.freshUrl();
+    copySources(null);
+    String exclusion =
+        "<exclusions><exclusion><groupId>org.xerial</groupId><artifactId>sqlite-jdbc</artifactId></exclusion></exclusions>";
+    runMaven(
+        withDashboard(pom("starter-webmvc"))
+            .replace(VERSION + "</version>", VERSION + "</version>" + exclusion));
+    // With the driver, the start would look for unfinished jobs in this file.
+    Files.createFile(
+        Files.createDirectories(project.resolve("grapevine-data/1")).resolve("grapevine.db"));
 
-start(store, "--grapevine.dashboard.port=0", "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0");
+    start(store, "--grapevine.dashboard.port=0", "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0");
 
-assertThat(order("apples", 3).body()).isEqualTo("{\"totalCents\":120}");
-assertThat(entries(project.resolve("target/shop.jar"))).noneMatch(it -> it.contains("sqlite"));
-}
+    assertThat(order("apples", 3).body()).isEqualTo("{\"totalCents\":120}");
+    assertThat(entries(project.resolve("target/shop.jar"))).noneMatch(it -> it.contains("sqlite"));
+  }
 
-@ParameterizedTest @ValueSource(strings = {"starter", "starter-webmvc,starter-restclient,starter-actuator"})
+  @ParameterizedTest
+  @ValueSource(strings = {"starter", "starter-webmvc,starter-restclient,starter-actuator"})
   void autoConfigurationIsTheSameWithAndWithoutStarterAndDashboard(String starters)
       throws Exception {
     FileSystemUtils.copyRecursively(VARIANTS.resolve("report"), project);
@@ -206,17 +212,25 @@ assertThat(entries(project.resolve("target/shop.jar"))).noneMatch(it -> it.conta
   }
 
   /** The oldest supported Spring Boot, the one with the oldest protobuf, and that of this build. */
-static List<String> bootVersions() { return List.of("4.0.0", "4.1.0", String.valueOf(SpringBootVersion.getVersion())); }
+  static List<String> bootVersions() {
+    return List.of("4.0.0", "4.1.0", String.valueOf(SpringBootVersion.getVersion()));
+  }
 
-@ParameterizedTest @MethodSource("bootVersions") void dashboardShowsTheApplicationsJobsAndInvitesWithItsOwnKeyPageAndJson(String boot) throws Exception {
+  @ParameterizedTest
+  @MethodSource("bootVersions")
+  void dashboardShowsTheApplicationsJobsAndInvitesWithItsOwnKeyPageAndJson(String boot)
+      throws Exception {
     copySources("opinionated");
-    runMaven(withDashboard(pom("starter-webmvc", "starter-security", "starter-flyway")).replaceFirst("<version>[^<]*", "<version>" + boot));
+    runMaven(
+        withDashboard(pom("starter-webmvc", "starter-security", "starter-flyway"))
+            .replaceFirst("<version>[^<]*", "<version>" + boot));
     start("--grapevine.dashboard.port=0");
     assertThat(order("apples", 3).body()).isEqualTo("{\"total_cents\":120}");
 
     assertThat(Files.readString(log())).contains("(v" + boot + ")");
 
-Matcher line = Pattern.compile("dashboard is at http://127.0.0.1:(\\d+)/.*in the file (.*)")
+    Matcher line =
+        Pattern.compile("dashboard is at http://127.0.0.1:(\\d+)/.*in the file (.*)")
             .matcher(Files.readString(log()));
     assertThat(line.find()).isTrue();
     port = Integer.parseInt(line.group(1));
@@ -226,14 +240,19 @@ Matcher line = Pattern.compile("dashboard is at http://127.0.0.1:(\\d+)/.*in the
     assertThat(get("/api/v1/jobs").statusCode()).isEqualTo(401);
     assertThat(call("GET", "jobs", key)).contains("\"shop\"", "submittedAt");
     assertThat(call("POST", "session/links", key)).contains("#login=");
-    assertThat(call("POST", "network/invitations", key, "{\"types\":[\"echo\"]}")).contains("\"line\"");
-// A large job is parsed with other parts of Jackson than a small one.
-for (int size : List.of(1, 3 << 20)) {
-String job = "{\"type\":\"echo\",\"payload\":\"%s\"}".formatted("x".repeat(size));
-HttpRequest submission = request("/api/v1/jobs").headers("Authorization", "Bearer " + key, "Content-Type", "application/json").POST(BodyPublishers.ofString(job)).build();
-assertThat(HTTP.send(submission, BodyHandlers.discarding()).statusCode()).isEqualTo(202);
-}
-}
+    assertThat(call("POST", "network/invitations", key, "{\"types\":[\"echo\"]}"))
+        .contains("\"line\"");
+    // A large job is parsed with other parts of Jackson than a small one.
+    for (int size : List.of(1, 3 << 20)) {
+      String job = "{\"type\":\"echo\",\"payload\":\"%s\"}".formatted("x".repeat(size));
+      HttpRequest submission =
+          request("/api/v1/jobs")
+              .headers("Authorization", "Bearer " + key, "Content-Type", "application/json")
+              .POST(BodyPublishers.ofString(job))
+              .build();
+      assertThat(HTTP.send(submission, BodyHandlers.discarding()).statusCode()).isEqualTo(202);
+    }
+  }
 
   private String call(String method, String path, String key) throws Exception {
     return call(method, path, key, "");

@@ -1,6 +1,5 @@
 package io.grapevine.cli;
 
-import io.grapevine.membership.Rights;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.machine.AddressFile;
@@ -11,6 +10,7 @@ import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.membership.Invitation;
 import io.grapevine.membership.MemberList;
+import io.grapevine.membership.Rights;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
 import java.nio.file.Files;
@@ -120,7 +120,11 @@ class GrapevineCommandTest {
     PrivateFiles.createDirectoryOf(keyFile);
     MemberList list =
         MemberList.found(inviter, other)
-            .admit(inviter, KeyFile.loadOrCreate(keyFile).peerId(), Rights.FULL, Digest.of(spent.toBytes()));
+            .admit(
+                inviter,
+                KeyFile.loadOrCreate(keyFile).peerId(),
+                Rights.FULL,
+                Digest.of(spent.toBytes()));
     MembershipFile.beside(keyFile).create(key, list);
 
     assertThat(join(list.id(), spent)).isZero();
@@ -207,7 +211,8 @@ class GrapevineCommandTest {
   private int join(Digest network, Digest secret) {
     user.environment.put(
         "GRAPEVINE_INVITATION",
-        new Invitation(key, inviter.peerId(), List.of(), new Invitation.Ticket(network, secret, false))
+        new Invitation(
+                key, inviter.peerId(), List.of(), new Invitation.Ticket(network, secret, false))
             .toLine());
     return user.run("serve", "--join");
   }

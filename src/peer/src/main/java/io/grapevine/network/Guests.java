@@ -1,16 +1,16 @@
 package io.grapevine.network;
 
-import io.grapevine.coordination.ChildList;
-import io.grapevine.job.ListTypes;
-import java.io.IOException;
-import io.grapevine.job.Content;
 import io.grapevine.coordination.Child;
+import io.grapevine.coordination.ChildList;
 import io.grapevine.coordination.loop.PeriodicTask;
+import io.grapevine.job.Content;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.membership.Rights;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -76,13 +76,26 @@ public final class Guests implements AutoCloseable {
             .isPresent();
   }
 
-  /** The first type in a worker's result that it may not give to a child. A malformed list is refused later. */
-Optional<WorkType> forbiddenChild(PeerId worker, WorkType parent, Content result) throws IOException {
-if (isGuest(worker) && ListTypes.isChildren(result.mediaType())) {
-ChildList list = new ChildList(result, parent, 0);
-try { for (Child child; (child = list.next()) != null; ) { if (!mayDo(worker, child.type())) { return Optional.of(child.type()); } }
-} catch (ChildList.MalformedListException _) { return Optional.empty(); } }
-return Optional.empty(); }
+  /**
+   * The first type in a worker's result that it may not give to a child. A malformed list is
+   * refused later.
+   */
+  Optional<WorkType> forbiddenChild(PeerId worker, WorkType parent, Content result)
+      throws IOException {
+    if (isGuest(worker) && ListTypes.isChildren(result.mediaType())) {
+      ChildList list = new ChildList(result, parent, 0);
+      try {
+        for (Child child; (child = list.next()) != null; ) {
+          if (!mayDo(worker, child.type())) {
+            return Optional.of(child.type());
+          }
+        }
+      } catch (ChildList.MalformedListException _) {
+        return Optional.empty();
+      }
+    }
+    return Optional.empty();
+  }
 
   /** Says why a worker does not get a type. */
   String objectionTo(PeerId worker) {

@@ -1,10 +1,10 @@
 package io.grapevine.network;
 
-import io.grapevine.libp2p.identity.KeyPair;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.util.List;
@@ -19,7 +19,9 @@ class GuestsTest {
     WorkType listed = new WorkType("render");
     WorkType unlisted = new WorkType("bill");
     List<PeerId> leases = new CopyOnWriteArrayList<>(List.of(peer));
-    try (Guests guests = new Guests(KeyPair.fromSeed(new byte[32]).peerId(), Networks.OPEN, Set.of(listed), () -> leases)) {
+    try (Guests guests =
+        new Guests(
+            KeyPair.fromSeed(new byte[32]).peerId(), Networks.OPEN, Set.of(listed), () -> leases)) {
       assertThat(guests.mayDo(peer, unlisted)).isTrue();
 
       leases.clear();

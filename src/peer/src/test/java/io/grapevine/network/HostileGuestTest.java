@@ -1,17 +1,17 @@
 package io.grapevine.network;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import io.grapevine.job.ListTypes;
-import io.grapevine.network.wire.WorkMessage;
-import java.net.InetSocketAddress;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.Priority;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Digest;
@@ -35,11 +35,13 @@ import io.grapevine.network.wire.BidMessage;
 import io.grapevine.network.wire.Messages;
 import io.grapevine.network.wire.OfferCodec;
 import io.grapevine.network.wire.RandomValues;
+import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.network.wire.WorkTypeAnswer;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Randomised;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -55,9 +57,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import static java.util.Objects.requireNonNull;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A worker that was invited to render ignores the rules. Its victim is an ordinary peer. */
 @Tag("slow")
@@ -78,10 +79,18 @@ class HostileGuestTest {
   HostileGuestTest(@TempDir Path folder) throws Exception {
     Digest nonce = Digest.of(new byte[0]);
     MembershipFile file = new MembershipFile(folder.resolve("network.keys"));
-    file.create(PreSharedKey.generate(new SecureRandom()), MemberList.found(key, nonce).admit(key, hostile.id(), new Rights(List.of(OWN), ""), nonce));
+    file.create(
+        PreSharedKey.generate(new SecureRandom()),
+        MemberList.found(key, nonce).admit(key, hostile.id(), new Rights(List.of(OWN), ""), nonce));
     membership = Membership.load(key, file, InstantSource.system());
     guests = new Guests(key.peerId(), membership, Set.of(), null);
-    context = new NetworkContext(new PeerNetwork(victim.host(), new DirectGossip(), Optional.empty()), new NetworkConfig(PeerSettings.spool(), Set.of(), guests, true), events, NetworkObserver.NONE, JobTracing.NONE);
+    context =
+        new NetworkContext(
+            new PeerNetwork(victim.host(), new DirectGossip(), Optional.empty()),
+            new NetworkConfig(PeerSettings.spool(), Set.of(), guests, true),
+            events,
+            NetworkObserver.NONE,
+            JobTracing.NONE);
     new GossipSubscriber(context).start(Set.of(OWN));
   }
 
@@ -102,7 +111,9 @@ class HostileGuestTest {
     receiver.receive(hostile.id(), new BidMessage.Placed(values.bid(hostile.id())));
 
     assertThat(events.schedulerEvents.remove()).isInstanceOf(SchedulerEvent.BidReceived.class);
-    assertThat(events.schedulerEvents).hasSize(2).allMatch(it -> it.toString().contains("not invited for this type"));
+    assertThat(events.schedulerEvents)
+        .hasSize(2)
+        .allMatch(it -> it.toString().contains("not invited for this type"));
   }
 
   @Test
@@ -130,7 +141,8 @@ class HostileGuestTest {
     Content payload = Content.of("text/plain", new byte[1]);
 
     try (var stream = new RawWorkStream(hostile.open(victim, Topics.WORK_PROTOCOL))) {
-      stream.send(hostile.award(new AttemptId(JobId.at(1, 2, 3), 1), RawPeer.NEVER_BID, 1, payload));
+      stream.send(
+          hostile.award(new AttemptId(JobId.at(1, 2, 3), 1), RawPeer.NEVER_BID, 1, payload));
 
       assertThat(stream.read()).isEqualTo(new WorkMessage.Reset());
     }
@@ -140,12 +152,20 @@ class HostileGuestTest {
   @Test
   void forwardedCallNeverReachesTheApi() throws Exception {
     AtomicBoolean reached = new AtomicBoolean();
-    new HttpTunnel(victim.host(), true, guests).serve(() -> { reached.set(true); return new InetSocketAddress(0); }, "");
+    new HttpTunnel(victim.host(), true, guests)
+        .serve(
+            () -> {
+              reached.set(true);
+              return new InetSocketAddress(0);
+            },
+            "");
     hostile.host.connect(key.peerId(), victim.host().addresses(), OutgoingFixture.PATIENT);
     HttpTunnel caller = new HttpTunnel(hostile.host, false, Networks.NO_GUESTS);
     String path = "/api/v1/jobs/" + JobId.at(1, 2, 3);
 
-    assertThatThrownBy(() -> caller.call(key.peerId(), "GET", path, Map.of(), OutgoingFixture.PATIENT)).isInstanceOf(IOException.class);
+    assertThatThrownBy(
+            () -> caller.call(key.peerId(), "GET", path, Map.of(), OutgoingFixture.PATIENT))
+        .isInstanceOf(IOException.class);
     assertThat(reached).isFalse();
   }
 
@@ -159,11 +179,15 @@ class HostileGuestTest {
   @Test
   void descriptionCountsOnlyForItsOwnType() throws Exception {
     WorkTypeAnswer answer = WorkTypeAnswer.newBuilder().setDescription("mine").build();
-    hostile.serve(Topics.WORK_TYPE_PROTOCOL, new FrameServer(100, 100, OutgoingFixture.PATIENT, NetworkObserver.NONE, (_, _) -> answer));
+    hostile.serve(
+        Topics.WORK_TYPE_PROTOCOL,
+        new FrameServer(100, 100, OutgoingFixture.PATIENT, NetworkObserver.NONE, (_, _) -> answer));
     victim.host().connect(hostile.id(), hostile.host.addresses(), OutgoingFixture.PATIENT);
-    List<KnownPeer> peers = List.of(new KnownPeer(guests.permitted(announcement()), Instant.EPOCH, false));
+    List<KnownPeer> peers =
+        List.of(new KnownPeer(guests.permitted(announcement()), Instant.EPOCH, false));
 
-    var directory = new WorkTypeDirectory(victim.host(), List.of(), () -> peers, guests, NetworkObserver.NONE);
+    var directory =
+        new WorkTypeDirectory(victim.host(), List.of(), () -> peers, guests, NetworkObserver.NONE);
 
     assertThat(directory.all()).extracting(WorkTypeDescription::type).containsExactly(OWN);
   }
@@ -177,9 +201,13 @@ class HostileGuestTest {
       requester.award(OutgoingFixture.attempt(1));
       RawWorkStream stream = requester.stream();
 
-      requester.deliver(stream, OutgoingFixture.readAward(stream), Content.of(ListTypes.CHILDREN, list.getBytes(UTF_8)));
+      requester.deliver(
+          stream,
+          OutgoingFixture.readAward(stream),
+          Content.of(ListTypes.CHILDREN, list.getBytes(UTF_8)));
 
-      assertThatThrownBy(() -> requester.result(OutgoingFixture.attempt(1))).hasMessageContaining("not invited for the type deploy");
+      assertThatThrownBy(() -> requester.result(OutgoingFixture.attempt(1)))
+          .hasMessageContaining("not invited for the type deploy");
     }
   }
 
@@ -193,13 +221,22 @@ class HostileGuestTest {
   }
 
   private Announcement announcement() {
-    return new Announcement(hostile.id(), "gpu", new TreeSet<>(Set.of(OWN, FOREIGN)), values.load(), "1", List.of(), Attributes.NONE);
+    return new Announcement(
+        hostile.id(),
+        "gpu",
+        new TreeSet<>(Set.of(OWN, FOREIGN)),
+        values.load(),
+        "1",
+        List.of(),
+        Attributes.NONE);
   }
 
   private void publishOfferAndOutcome() throws IOException {
     publish(Topics.offers(OWN), OfferCodec.encode(offer(1, OWN, hostile.id()), new byte[0]));
     KeyPair second = KeyPair.generate(new SecureRandom());
-    publish(Topics.OUTCOMES, Messages.sealed(second, values.outcome(second.peerId(), second)).signed().array());
+    publish(
+        Topics.OUTCOMES,
+        Messages.sealed(second, values.outcome(second.peerId(), second)).signed().array());
   }
 
   private void publish(String topic, byte[] message) throws IOException {
@@ -213,16 +250,24 @@ class HostileGuestTest {
   /** Lets a test deliver a message on its own thread, and so see that nothing has followed. */
   private final class DirectGossip implements GossipService {
     @Override
-    public void subscribe(String topic, TopicReader reader) { readers.put(topic, reader); }
+    public void subscribe(String topic, TopicReader reader) {
+      readers.put(topic, reader);
+    }
 
     @Override
-    public int publish(String topic, byte[] message) { return 0; }
+    public int publish(String topic, byte[] message) {
+      return 0;
+    }
 
     @Override
-    public Set<PeerId> subscribers(String topic) { return Set.of(); }
+    public Set<PeerId> subscribers(String topic) {
+      return Set.of();
+    }
 
     @Override
-    public List<TopicSnapshot> topics() { return List.of(); }
+    public List<TopicSnapshot> topics() {
+      return List.of();
+    }
 
     @Override
     public void close() {}

@@ -1,6 +1,5 @@
 package io.grapevine.network;
 
-import io.grapevine.network.membership.Membership;
 import io.grapevine.libp2p.discovery.Discovery;
 import io.grapevine.libp2p.discovery.DiscoveryConfig;
 import io.grapevine.libp2p.gossip.config.GossipConfig;
@@ -9,6 +8,7 @@ import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.pubsub.PubSubObserver;
+import io.grapevine.network.membership.Membership;
 import io.grapevine.testing.PeerSettings;
 import java.io.IOException;
 import java.security.SecureRandom;

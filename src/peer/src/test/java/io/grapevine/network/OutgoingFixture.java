@@ -59,7 +59,10 @@ final class OutgoingFixture implements AutoCloseable {
 
   OutgoingFixture(RawPeer worker, NetworkConfig config) throws IOException {
     this.worker = worker;
-    attempts = new OutgoingAttempts(new NetworkContext(network, config, events, NetworkObserver.NONE, JobTracing.NONE), this::open);
+    attempts =
+        new OutgoingAttempts(
+            new NetworkContext(network, config, events, NetworkObserver.NONE, JobTracing.NONE),
+            this::open);
     worker.serve(Topics.WORK_PROTOCOL, this::serve);
     network.host().connect(worker.id(), worker.host.addresses(), PATIENT);
   }
@@ -152,7 +155,7 @@ final class OutgoingFixture implements AutoCloseable {
             usage);
     stream.send(new WorkMessage.Confirmation(false, 0));
     Bytes rest = result.bytes().slice(award.resultOffset(), result.size());
-stream.sendResult(Content.of(result.mediaType(), rest.array()), receipt.envelope());
+    stream.sendResult(Content.of(result.mediaType(), rest.array()), receipt.envelope());
   }
 
   /** Waits for the confirmation and the result of an attempt. */

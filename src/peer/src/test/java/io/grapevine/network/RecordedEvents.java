@@ -79,18 +79,18 @@ final class RecordedEvents implements NetworkEvents {
 
   @Override
   public void offerHeard(Offer offer) {
- gossip.add(offer);
-}
+    gossip.add(offer);
+  }
 
   @Override
   public void outcomesHeard(OutcomeEnvelope outcomes) {
- gossip.add(outcomes);
-}
+    gossip.add(outcomes);
+  }
 
   @Override
   public void announcementHeard(Announcement announcement) {
- gossip.add(announcement);
-}
+    gossip.add(announcement);
+  }
 
   @Override
   public void connectionChanged(PeerId peer, boolean isConnected) {

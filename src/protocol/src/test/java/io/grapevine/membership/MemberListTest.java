@@ -158,13 +158,22 @@ class MemberListTest {
         IntStream.range(0, 20)
             .mapToObj(
                 n ->
-                    Statement.sign(SENIOR, Kind.ADMIT, term(SENIOR), n, nonce(), NEWCOMER, Rights.FULL, padding))
+                    Statement.sign(
+                        SENIOR,
+                        Kind.ADMIT,
+                        term(SENIOR),
+                        n,
+                        nonce(),
+                        NEWCOMER,
+                        Rights.FULL,
+                        padding))
             .toList();
 
     MemberList full = list.with(flood);
 
     assertThat(full.statements()).hasSize(list.statements().size() + 8);
-    assertThatThrownBy(() -> full.admit(SENIOR, NEWCOMER, Rights.FULL, nonce())).hasMessageContaining("no room");
+    assertThatThrownBy(() -> full.admit(SENIOR, NEWCOMER, Rights.FULL, nonce()))
+        .hasMessageContaining("no room");
     assertThat(full.remove(SENIOR, NEWCOMER, nonce()).isRemoved(NEWCOMER)).isTrue();
     assertThat(full.remove(JUNIOR, NEWCOMER, nonce()).isRemoved(NEWCOMER)).isTrue();
   }
@@ -214,8 +223,10 @@ class MemberListTest {
     MemberList before = list.admit(FIRST, NEWCOMER, Rights.parse(",bill,render"), nonce());
     MemberList after = before.admit(JUNIOR, NEWCOMER, Rights.parse(",render"), nonce());
 
-    assertThat(after.with(before.proofOf(NEWCOMER)).rightsOf(NEWCOMER)).contains(Rights.parse(",render"));
-    assertThat(after.admit(FIRST, NEWCOMER, Rights.FULL, nonce()).rightsOf(NEWCOMER)).contains(Rights.FULL);
+    assertThat(after.with(before.proofOf(NEWCOMER)).rightsOf(NEWCOMER))
+        .contains(Rights.parse(",render"));
+    assertThat(after.admit(FIRST, NEWCOMER, Rights.FULL, nonce()).rightsOf(NEWCOMER))
+        .contains(Rights.FULL);
   }
 
   @Test
@@ -223,7 +234,8 @@ class MemberListTest {
     MemberList full = list.admit(FIRST, NEWCOMER, Rights.FULL, nonce());
     MemberList limited = list.admit(JUNIOR, NEWCOMER, Rights.parse(",render"), nonce());
 
-    assertThat(full.with(limited.statements()).rightsOf(NEWCOMER)).contains(Rights.parse(",render"));
+    assertThat(full.with(limited.statements()).rightsOf(NEWCOMER))
+        .contains(Rights.parse(",render"));
   }
 
   @Test
@@ -236,7 +248,11 @@ class MemberListTest {
 
   @Test
   void typesAreCoveredByTheSignature() throws Exception {
-    byte[] bytes = list.admit(FIRST, NEWCOMER, Rights.parse(",a"), nonce()).proofOf(NEWCOMER).getLast().toBytes();
+    byte[] bytes =
+        list.admit(FIRST, NEWCOMER, Rights.parse(",a"), nonce())
+            .proofOf(NEWCOMER)
+            .getLast()
+            .toBytes();
     bytes[bytes.length - 65] = 'b';
     Statement altered = Statement.decode(bytes);
 
@@ -250,13 +266,16 @@ class MemberListTest {
     PeerId pool = ticket.poolKey().peerId();
     MemberList pooled = list.admit(FIRST, pool, Rights.parse("gpus,embed"), nonce());
     Statement proof = MemberList.poolProof(ticket, NEWCOMER);
-    Statement forged = Statement.sign(MEMBER, Kind.DELEGATE, list.id(), 0, proof.nonce, NEWCOMER, Rights.FULL, Set.of());
+    Statement forged =
+        Statement.sign(
+            MEMBER, Kind.DELEGATE, list.id(), 0, proof.nonce, NEWCOMER, Rights.FULL, Set.of());
 
     assertThat(pooled.poolOf(NEWCOMER, List.of(proof))).contains(pool);
     assertThat(pooled.poolOf(MEMBER.peerId(), List.of(proof))).isEmpty();
     assertThat(pooled.delegateIn(proof)).isEmpty();
     assertThat(pooled.with(List.of(proof))).isSameAs(pooled);
-    assertThatThrownBy(() -> pooled.poolOf(NEWCOMER, List.of(forged))).isInstanceOf(MalformedException.class);
+    assertThatThrownBy(() -> pooled.poolOf(NEWCOMER, List.of(forged)))
+        .isInstanceOf(MalformedException.class);
   }
 
   private void changeAndMeet(RandomGenerator random) throws MalformedException {

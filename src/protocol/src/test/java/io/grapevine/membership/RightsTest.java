@@ -18,7 +18,10 @@ class RightsTest {
   void workerIsAllowedOnlyItsTypesAndAFullMemberAll() {
     Rights worker = new Rights(List.of(EMBED), "");
 
-    assertThat(List.of(EMBED, RENDER)).allMatch(Rights.FULL::allows).filteredOn(worker::allows).containsExactly(EMBED);
+    assertThat(List.of(EMBED, RENDER))
+        .allMatch(Rights.FULL::allows)
+        .filteredOn(worker::allows)
+        .containsExactly(EMBED);
   }
 
   @Test
@@ -38,7 +41,8 @@ class RightsTest {
 
   @Test
   void typesHaveALimit() {
-    var types = IntStream.rangeClosed(0, Rights.MAX_TYPES).mapToObj(n -> new WorkType("t" + n)).toList();
+    var types =
+        IntStream.rangeClosed(0, Rights.MAX_TYPES).mapToObj(n -> new WorkType("t" + n)).toList();
 
     assertThatIllegalArgumentException().isThrownBy(() -> new Rights(types, ""));
   }

@@ -1,7 +1,6 @@
 package io.grapevine.rest;
 
 import io.grapevine.job.WorkType;
-import io.grapevine.membership.Rights;
 import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
@@ -10,6 +9,7 @@ import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.membership.Invitation;
 import io.grapevine.membership.MembershipException;
 import io.grapevine.membership.NetworkMembers;
+import io.grapevine.membership.Rights;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -108,8 +108,6 @@ public final class FakeMembers implements NetworkMembers {
     requireChangeable();
     limited.put(peer, new Rights(types, rightsOf(peer).orElseThrow().pool()));
   }
-
-  
 
   /** Adds a further member. */
   public void add(PeerId peer) {

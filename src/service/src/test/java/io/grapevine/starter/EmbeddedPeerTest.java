@@ -1,6 +1,5 @@
 package io.grapevine.starter;
 
-import io.grapevine.membership.Rights;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -15,6 +14,7 @@ import io.grapevine.client.JobRejectedException.Reason;
 import io.grapevine.client.JobResult;
 import io.grapevine.client.JobStatus;
 import io.grapevine.job.WorkType;
+import io.grapevine.membership.Rights;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.settings.StartupException;

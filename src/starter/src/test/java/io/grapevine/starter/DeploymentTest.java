@@ -1,6 +1,5 @@
 package io.grapevine.starter;
 
-import io.grapevine.membership.Rights;
 import static io.grapevine.starter.TestApplications.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -18,6 +17,7 @@ import io.grapevine.client.WorkException;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.job.Job;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.membership.Rights;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.starter.TestApplications.WithDatabase;
 import io.grapevine.storage.sql.TestPostgres;
@@ -221,9 +221,7 @@ class DeploymentTest {
 
   @Test
   void invitationWorksOnceAtAnyInstanceAndARemovalHoldsForAll() throws Exception {
-    String[] shared = {
-      "grapevine.storage.url=" + TestPostgres.freshUrl()
-    };
+    String[] shared = {"grapevine.storage.url=" + TestPostgres.freshUrl()};
     var first = start("a", OnlyHere.class, shared);
     var second = start("b", OnlyHere.class, shared);
     String invitation = "grapevine.network.invitation=" + invitation(first);

@@ -1,13 +1,11 @@
 package io.grapevine.starter;
 
-import io.grapevine.client.JobHandler;
-import io.grapevine.network.Topics;
-import io.grapevine.membership.Rights;
 import static io.grapevine.starter.TestApplications.PATIENCE;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.client.JobHandler;
 import io.grapevine.coordination.BulkSubmission;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
@@ -16,7 +14,9 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
+import io.grapevine.membership.Rights;
 import io.grapevine.network.NetworkObserver;
+import io.grapevine.network.Topics;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.starter.settings.JobProperties;
 import io.grapevine.starter.settings.StorageProperties;
@@ -63,7 +63,11 @@ class JobCostsTest {
   private static final int JOBS = BulkSubmission.MAX_JOBS;
   private static final JobRequest INCREMENT =
       new JobRequest(
-          new WorkType("increment"), WorkResult.json(1).content(), JobOptions.DEFAULTS, "ada", null);
+          new WorkType("increment"),
+          WorkResult.json(1).content(),
+          JobOptions.DEFAULTS,
+          "ada",
+          null);
 
   private final TestApplications applications = new TestApplications();
   private Peer requester;
@@ -96,14 +100,14 @@ class JobCostsTest {
 
   @BeforeAll
   void start(@TempDir Path data) throws Exception {
-    var first =
-        applications.start(
-            settings(data, "requester"), Counted.class);
+    var first = applications.start(settings(data, "requester"), Counted.class);
     requester = first.getBean(Peer.class);
     atRequester = first.getBean(Counter.class);
     String invitation =
-        "grapevine.network.invitation=" + first.getBean(Membership.class).invite(Rights.parse(",increment")).toLine();
-    var second = applications.start(settings(data, "worker", invitation), Counted.class, Handler.class);
+        "grapevine.network.invitation="
+            + first.getBean(Membership.class).invite(Rights.parse(",increment")).toLine();
+    var second =
+        applications.start(settings(data, "worker", invitation), Counted.class, Handler.class);
     worker = second.getBean(Peer.class);
     atWorker = second.getBean(Counter.class);
   }
@@ -228,9 +232,14 @@ class JobCostsTest {
   }
 
   /** The built-in type echo would take a short cut that the jobs of applications do not have. */
-static class Handler { @JobHandler("increment") int increment(int number) { return number + 1; } }
+  static class Handler {
+    @JobHandler("increment")
+    int increment(int number) {
+      return number + 1;
+    }
+  }
 
-/** Gives a peer a store and an observer that count. */
+  /** Gives a peer a store and an observer that count. */
   static class Counted {
     @Bean
     Counter counter() {

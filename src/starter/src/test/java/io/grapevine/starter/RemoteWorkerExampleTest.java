@@ -1,9 +1,9 @@
 package io.grapevine.starter;
 
-import io.grapevine.membership.Rights;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.membership.Rights;
 import io.grapevine.network.membership.Membership;
 import java.io.IOException;
 import java.net.URL;

@@ -334,8 +334,6 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
     return list == null ? Set.of() : list.pools();
   }
 
-  
-
   private void forgetAbsent() {
     for (PeerId gone :
         poolMachines.forgetAbsent(

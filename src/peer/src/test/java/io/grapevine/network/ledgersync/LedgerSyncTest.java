@@ -161,7 +161,8 @@ class LedgerSyncTest {
         LedgerSync _ =
             new LedgerSync(
                 away,
-                own, _ -> false,
+                own,
+                _ -> false,
                 processor,
                 wall::get,
                 NetworkObserver.NONE,
@@ -218,7 +219,8 @@ class LedgerSyncTest {
     heard(theirs, 30, Instant.now());
     // The honest neighbour has to answer within this limit too.
     Duration limit = Duration.ofSeconds(3);
-    try (LedgerSync _ = new LedgerSync(away, own, _ -> false, CLOCK, CLOCK, NetworkObserver.NONE, limit, TICK);
+    try (LedgerSync _ =
+            new LedgerSync(away, own, _ -> false, CLOCK, CLOCK, NetworkObserver.NONE, limit, TICK);
         LedgerSync _ = served(neighbour, theirs)) {
       away.host()
           .connect(neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(5));
@@ -227,10 +229,16 @@ class LedgerSyncTest {
   }
 
   @Test
-  void guestCannotFetchTheLedger() throws Exception { heard(theirs, 3, Instant.now());
-try (LedgerSync _ = LedgerSync.start(neighbour, theirs, away.host().peerId()::equals, CLOCK, NetworkObserver.NONE)) {
-away.host().connect(neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(5));
-assertThatThrownBy(() -> client().fetch(neighbour.host().peerId(), DAY)).isInstanceOf(IOException.class); }
+  void guestCannotFetchTheLedger() throws Exception {
+    heard(theirs, 3, Instant.now());
+    try (LedgerSync _ =
+        LedgerSync.start(
+            neighbour, theirs, away.host().peerId()::equals, CLOCK, NetworkObserver.NONE)) {
+      away.host()
+          .connect(neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(5));
+      assertThatThrownBy(() -> client().fetch(neighbour.host().peerId(), DAY))
+          .isInstanceOf(IOException.class);
+    }
   }
 
   @Test
@@ -254,11 +262,15 @@ assertThatThrownBy(() -> client().fetch(neighbour.host().peerId(), DAY)).isInsta
   @Test
   void ledgerCannotBeFetchedByAGuest() throws Exception {
     heard(theirs, 3, Instant.now());
-    try (LedgerSync _ = LedgerSync.start(neighbour, theirs, away.host().peerId()::equals, CLOCK, NetworkObserver.NONE)) {
-      away.host().connect(neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(30));
+    try (LedgerSync _ =
+        LedgerSync.start(
+            neighbour, theirs, away.host().peerId()::equals, CLOCK, NetworkObserver.NONE)) {
+      away.host()
+          .connect(neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(30));
       LedgerClient client = new LedgerClient(away, own, CLOCK, Duration.ofSeconds(30));
 
-      assertThatThrownBy(() -> client.fetch(neighbour.host().peerId(), DAY)).isInstanceOf(IOException.class);
+      assertThatThrownBy(() -> client.fetch(neighbour.host().peerId(), DAY))
+          .isInstanceOf(IOException.class);
     }
   }
 

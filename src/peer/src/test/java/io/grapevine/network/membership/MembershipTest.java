@@ -1,6 +1,5 @@
 package io.grapevine.network.membership;
 
-import io.grapevine.membership.Rights;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -22,6 +21,7 @@ import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.pubsub.PubSubObserver;
 import io.grapevine.membership.Invitation;
 import io.grapevine.membership.MemberList;
+import io.grapevine.membership.Rights;
 import io.grapevine.membership.Statement;
 import io.grapevine.testing.NoArchive;
 import java.io.IOException;
@@ -307,7 +307,8 @@ class MembershipTest {
     bert.connect(carl);
     await().atMost(SOON).until(() -> bert.membership.administrators().size() == 2);
 
-    assertThatThrownBy(() -> carl.membership.invite(Rights.FULL)).hasMessageEndingWith("on anna or bert.");
+    assertThatThrownBy(() -> carl.membership.invite(Rights.FULL))
+        .hasMessageEndingWith("on anna or bert.");
     assertThatThrownBy(() -> carl.membership.remove(bert.id())).hasMessageEndingWith("on anna.");
     assertThatThrownBy(() -> bert.membership.appoint(carl.id())).hasMessageEndingWith("on anna.");
     assertThatThrownBy(() -> bert.membership.remove(anna.id())).hasMessageContaining("new network");
@@ -367,7 +368,8 @@ class MembershipTest {
     Machine bert = joined("bert", used);
 
     assertThat(Newcomer.hasRedeemed(used, bert.id(), bert.file)).isTrue();
-    assertThat(Newcomer.hasRedeemed(anna.membership.invite(Rights.FULL), bert.id(), bert.file)).isFalse();
+    assertThat(Newcomer.hasRedeemed(anna.membership.invite(Rights.FULL), bert.id(), bert.file))
+        .isFalse();
     assertThat(Newcomer.hasJoined(bert.id(), bert.file)).isTrue();
     assertThat(Newcomer.hasJoined(anna.id(), anna.file)).isFalse();
   }
@@ -452,13 +454,18 @@ class MembershipTest {
     bert.connect(carl);
     assertThat(carl.membership.rightsOf(bert.id())).contains(RENDER);
     assertThat(bert.membership.rightsOf(carl.id())).contains(GPUS);
-    assertThatThrownBy(() -> bert.membership.setTypes(bert.id(), List.of())).hasMessageContaining("Only an administrator");
-    assertThatThrownBy(() -> anna.membership.appoint(bert.id())).hasMessageContaining("cannot be an administrator");
+    assertThatThrownBy(() -> bert.membership.setTypes(bert.id(), List.of()))
+        .hasMessageContaining("Only an administrator");
+    assertThatThrownBy(() -> anna.membership.appoint(bert.id()))
+        .hasMessageContaining("cannot be an administrator");
     carl.connect(anna);
 
     anna.membership.setTypes(bert.id(), GPUS.types());
 
-    await().atMost(SOON).untilAsserted(() -> assertThat(carl.membership.rightsOf(bert.id())).contains(Rights.parse(",embed")));
+    await()
+        .atMost(SOON)
+        .untilAsserted(
+            () -> assertThat(carl.membership.rightsOf(bert.id())).contains(Rights.parse(",embed")));
   }
 
   @Test
@@ -474,7 +481,9 @@ class MembershipTest {
 
     anna.membership.remove(requireNonNull(gpus.ticket()).poolKey().peerId());
 
-    await().atMost(SOON).until(() -> bert.host.connectedPeers().isEmpty() && carl.host.connectedPeers().isEmpty());
+    await()
+        .atMost(SOON)
+        .until(() -> bert.host.connectedPeers().isEmpty() && carl.host.connectedPeers().isEmpty());
     assertThat(anna.membership.members()).containsExactly(anna.id());
     assertThatThrownBy(() -> bert.connect(anna)).isInstanceOf(IOException.class);
     assertThat(bert.membership.isRemoved()).isTrue();
@@ -488,7 +497,8 @@ class MembershipTest {
     KeyPair pool = requireNonNull(anna.membership.invite(GPUS).ticket()).poolKey();
     Invitation single = anna.membership.invite(RENDER);
 
-    assertThatThrownBy(() -> Newcomer.join(single, pool, file("evil"))).hasMessageContaining("not valid");
+    assertThatThrownBy(() -> Newcomer.join(single, pool, file("evil")))
+        .hasMessageContaining("not valid");
     assertThat(anna.membership.isMember(pool.peerId())).isFalse();
     assertThat(anna.membership.rightsOf(pool.peerId())).contains(GPUS);
   }
@@ -514,7 +524,8 @@ class MembershipTest {
     await().atMost(SOON).until(() -> anna.host.isConnected(stays.id()));
     for (int number = 0; number < 1_000; number++) {
       PeerId visitor = PeerId.ofPublicKey(("visitor-" + number).getBytes(UTF_8));
-      anna.membership.learn(visitor, List.of(MemberList.poolProof(requireNonNull(gpus.ticket()), visitor)));
+      anna.membership.learn(
+          visitor, List.of(MemberList.poolProof(requireNonNull(gpus.ticket()), visitor)));
       anna.names.heard(visitor, "visitor-" + number, now);
     }
     assertThat(anna.membership.members()).hasSize(1_002);
@@ -533,7 +544,9 @@ class MembershipTest {
     List<Multiaddr> stored = List.of(place.withPeer(anna.toMultihash()));
 
     for (int visit = 0; visit < 50; visit++) {
-      stored = MemberAddresses.with(stored, KeyPair.generate(random).peerId(), List.of(place), List.of(anna));
+      stored =
+          MemberAddresses.with(
+              stored, KeyPair.generate(random).peerId(), List.of(place), List.of(anna));
     }
 
     assertThat(stored).startsWith(place.withPeer(anna.toMultihash())).hasSize(33);
@@ -542,9 +555,13 @@ class MembershipTest {
   @Test
   void hostNameInAnInvitationStaysUnresolved() throws Exception {
     Machine anna = founder();
-    Multiaddr named = Multiaddr.parse(anna.address().toString().replace("/ip4/127.0.0.1", "/dns4/localhost"));
+    Multiaddr named =
+        Multiaddr.parse(anna.address().toString().replace("/ip4/127.0.0.1", "/dns4/localhost"));
     Invitation line = anna.membership.invite(RENDER);
-    Machine bert = joined("bert", new Invitation(line.key(), anna.id(), List.of(named.withoutPeer()), line.ticket()));
+    Machine bert =
+        joined(
+            "bert",
+            new Invitation(line.key(), anna.id(), List.of(named.withoutPeer()), line.ticket()));
 
     bert.host.connect(named, SOON);
     await().atMost(SOON).until(() -> !bert.file.load().addresses().isEmpty());

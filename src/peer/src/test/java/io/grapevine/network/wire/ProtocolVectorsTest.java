@@ -1,10 +1,8 @@
 package io.grapevine.network.wire;
 
-import io.grapevine.membership.Rights;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Map;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.AwardCredential;
 import io.grapevine.job.AwardToken;
@@ -35,6 +33,7 @@ import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.MemberList;
 import io.grapevine.membership.MembershipException;
+import io.grapevine.membership.Rights;
 import io.grapevine.network.Topics;
 import io.grapevine.testing.JobSamples;
 import java.io.ByteArrayOutputStream;
@@ -44,6 +43,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -177,7 +177,9 @@ class ProtocolVectorsTest {
             "alice",
             false,
             false,
-            0, 0, Map.of());
+            0,
+            0,
+            Map.of());
     byte[] content = PAYLOAD.bytes().array();
     work("award", award, new byte[0]);
     work("confirmation", new WorkMessage.Confirmation(false, 0), new byte[0]);

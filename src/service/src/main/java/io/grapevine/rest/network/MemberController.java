@@ -1,6 +1,5 @@
 package io.grapevine.rest.network;
 
-import java.util.Optional;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.KnownPeer;
@@ -23,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -69,7 +69,8 @@ final class MemberController {
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void setTypes(@PathVariable PeerId peerId, @RequestBody TypesRequest request)
       throws MembershipException {
-    members.setTypes(member(peerId), rights(new RightsRequest(request.types(), null, request.member())).types());
+    members.setTypes(
+        member(peerId), rights(new RightsRequest(request.types(), null, request.member())).types());
   }
 
   /** Full rights are never a default, so that nobody gives them away by mistake. */

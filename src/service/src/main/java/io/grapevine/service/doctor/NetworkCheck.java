@@ -79,8 +79,8 @@ public record NetworkCheck(
           Finding.error(
               "network",
               "This machine was removed from its network.",
-              "To bring it back, run grapevine invite with its types or --member on an administrator, and grapevine serve"
-                  + " --join here."));
+              "To bring it back, run grapevine invite with its types or --member on an"
+                  + " administrator, and grapevine serve --join here."));
       return found;
     }
     found.addAll(missed);

@@ -1,6 +1,5 @@
 package io.grapevine.rest.network;
 
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.Job;
@@ -14,6 +13,7 @@ import io.grapevine.testing.JobStories;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -120,8 +120,19 @@ class MembersTest extends RestTest {
 
   @Test
   void invitationNeedsEitherTypesOrAllRights() throws Exception {
-    for (String body : List.of("", "{}", "{'types':[]}", "{'member':false}", "{'types':['a'],'member':true}", "{'pool':'gpus','member':true}", "{'types':['a,b']}", "{'types':[null]}")) {
-      assertThat(post("/api/v1/network/invitations", body.replace('\'', '"')).statusCode()).as(body).isEqualTo(400);
+    for (String body :
+        List.of(
+            "",
+            "{}",
+            "{'types':[]}",
+            "{'member':false}",
+            "{'types':['a'],'member':true}",
+            "{'pool':'gpus','member':true}",
+            "{'types':['a,b']}",
+            "{'types':[null]}")) {
+      assertThat(post("/api/v1/network/invitations", body.replace('\'', '"')).statusCode())
+          .as(body)
+          .isEqualTo(400);
     }
   }
 
@@ -130,7 +141,11 @@ class MembersTest extends RestTest {
     var invited = post("/api/v1/network/invitations", "{\"types\":[\"embed\"],\"pool\":\"gpus\"}");
     assertThat(json(invited).path("singleUse").asBoolean()).isFalse();
 
-    var changed = send(to("/api/v1/network/members/" + FakeMembers.POOL + "/types").header("Content-Type", "application/json").PUT(BodyPublishers.ofString("{\"types\":[\"render\"]}")));
+    var changed =
+        send(
+            to("/api/v1/network/members/" + FakeMembers.POOL + "/types")
+                .header("Content-Type", "application/json")
+                .PUT(BodyPublishers.ofString("{\"types\":[\"render\"]}")));
 
     assertThat(changed.statusCode()).isEqualTo(204);
     JsonNode pool = json(get("/api/v1/network/members")).at("/pools/0");

@@ -1,6 +1,5 @@
 package io.grapevine.service.doctor;
 
-import io.grapevine.membership.Rights;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -12,6 +11,7 @@ import io.grapevine.job.Version;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.membership.Rights;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.network.membership.Newcomer;
@@ -201,9 +201,12 @@ class NetworkCheckTest {
     until(() -> laptop.host.connectedPeers().size() == 1 && nas.host.connectedPeers().size() == 1);
 
     assertThat(adviceOnBox(laptop))
-        .endsWith("invite with its types or --member on laptop, and grapevine serve --join on box.");
+        .endsWith(
+            "invite with its types or --member on laptop, and grapevine serve --join on box.");
     assertThat(adviceOnBox(nas))
-        .endsWith("invite with its types or --member on laptop, and grapevine serve --join on nas and box.");
+        .endsWith(
+            "invite with its types or --member on laptop, and grapevine serve --join on nas and"
+                + " box.");
   }
 
   private static String adviceOnBox(Machine machine) {
