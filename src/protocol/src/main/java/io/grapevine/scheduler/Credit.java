@@ -70,6 +70,11 @@ final class Credit {
     slots = Math.max(1, count);
   }
 
+  /** No bid says that slots were taken away, for example by the worker's adaptive limit. */
+  void hasAtMost(int count) {
+    slots = Math.min(slots, count);
+  }
+
   /** An award became durable and was confirmed after this time. */
   void confirmed(Duration after) {
     awardTimes.add(after.toNanos() / 1e9);
@@ -122,7 +127,7 @@ final class Credit {
   }
 
   /** The median follows too late when the jobs become long, so one long run counts at once. */
-  private double runSeconds() {
+  double runSeconds() {
     return Math.max(1e-6, Math.max(runTimes.expected(), latest.runTime().toNanos() / 1e9));
   }
 

@@ -258,10 +258,22 @@ final class KnownWorker {
     return credit.isCrowded(running.size() + 1, job.payload().size());
   }
 
+  /** The seconds until the results of so many held jobs, which wait at least for the oldest run. */
+  double secondsIfHeld(JobSpec job, int count, Instant now) {
+    double oldest = running.isEmpty() ? 0 : running.values().iterator().next().seconds(now);
+    return Math.max(
+        credit.secondsBehind(running.size() + count - 1, job.payload().size()),
+        2 * credit.runSeconds() - oldest);
+  }
+
   /** Learns from a result how long runs and transfers take here. */
-  void delivered(Attempt attempt, Usage usage, Instant now) {
+  void delivered(Attempt attempt, Usage usage, boolean isSlotKept, Instant now) {
     Stopwatch stopwatch = running.get(attempt.token);
     if (stopwatch != null) {
+      if (isSlotKept) {
+        // No held job has taken the slot, so the worker has no slots but these.
+        credit.hasAtMost(running.size() + free(now));
+      }
       stopwatch.shortenTo(
           credit.succeeded(
               attempt.slot, usage, stopwatch.seconds(now), attempt.isHeld && stopwatch.mayWait),

@@ -209,7 +209,7 @@ final class Matching {
       int waiting,
       Instant now) {
     double seconds =
-        holder.credit().secondsBehind(holder.running() + count - 1, job.spec().payload().size());
+        holder.secondsIfHeld(job.spec(), count, now);
     double jobs = 0;
     if (seconds > EQUAL_SECONDS) {
       for (KnownWorker other : eligible(job, registry, now)) {
