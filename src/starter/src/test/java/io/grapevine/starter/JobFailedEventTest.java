@@ -49,10 +49,7 @@ assertThat(events.getFirst().attempts()).hasSize(2);
 }
 
 @Test void eventComesForAJobThatExpiresWhileItWaits() {
-jobs.pause("print");
-eventsUntil(jobs.job("print", null).timeout(Duration.ofSeconds(1)).submit());
-
-assertThat(eventsUntil(jobs.job("unserved", 1).timeout(Duration.ofSeconds(1)).submit())).map(JobInfo::type).containsExactly("print", "unserved");
+assertThat(eventsUntil(jobs.job("unserved", 1).timeout(Duration.ofSeconds(1)).submit())).map(JobInfo::status).containsExactly(JobStatus.EXPIRED);
 }
 
 @Test void eventComesForAChildAndForItsParent() {

@@ -3,7 +3,6 @@ package io.grapevine.starter;
 import io.grapevine.membership.Rights;
 import io.grapevine.network.membership.Membership;
 import java.util.List;
-import java.time.Duration;
 import java.time.ZoneOffset;
 import java.nio.file.Path;
 import java.io.IOException;
@@ -57,8 +56,10 @@ record Handlers(JobClient jobs) {
 @Test void tenantTravelsWithEveryKindOfSubmission() throws Exception {
 JobClient jobs = start();
 jobs.job("tenant", null).schedule("leap", "0 3 29 2 *", ZoneOffset.UTC);
-JobId cancelled = jobs.job("tenant", null).delay(Duration.ofHours(1)).submit();
+jobs.pause("tenant");
+JobId cancelled = jobs.submit("tenant", null);
 jobs.cancel(cancelled);
+jobs.resume("tenant");
 
 for (JobId id : List.of(jobs.submit("tenant", null), jobs.submitAll(List.of(jobs.job("tenant", null))).getFirst(), jobs.runSchedule("leap").orElseThrow(), jobs.retry(cancelled))) {
 assertThat(jobs.await(id, PATIENCE).as(String.class)).isEqualTo("acme"); }
