@@ -1,5 +1,6 @@
 package io.grapevine.starter;
 
+import java.util.concurrent.CountDownLatch;
 import java.util.List;
 import java.time.Duration;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -31,6 +32,8 @@ Printer(JobClient jobs) { this.jobs = jobs; }
 
 @JobHandler(value = "print", maxAttempts = 2, backoff = "1s") void print() { throw new IllegalStateException("no paper"); }
 
+@JobHandler("endless") void endless() throws InterruptedException { new CountDownLatch(1).await(); }
+
 @JobHandler("book") FanOut book() { return FanOut.of(List.of(jobs.job("print", null))); }
 
 @EventListener void record(JobFailedEvent event) { failed.add(event.job()); throw new IllegalStateException("This must not stop later events."); }
@@ -48,8 +51,12 @@ assertThat(events).map(JobInfo::status).containsExactly(JobStatus.FAILED);
 assertThat(events.getFirst().attempts()).hasSize(2);
 }
 
-@Test void eventComesForAJobThatExpiresWhileItWaits() {
-assertThat(eventsUntil(jobs.job("unserved", 1).timeout(Duration.ofSeconds(1)).submit())).map(JobInfo::status).containsExactly(JobStatus.EXPIRED);
+@Test void eventComesForAJobThatExpires() {
+assertThat(eventsUntil(jobs.job("endless", null).timeout(Duration.ofSeconds(3)).submit())).map(JobInfo::status).containsExactly(JobStatus.EXPIRED);
+}
+
+@Test void eventComesForAJobThatFindsNoWorker() {
+assertThat(eventsUntil(jobs.job("unserved", 1).timeout(Duration.ofSeconds(1)).submit())).map(JobInfo::status).containsExactly(JobStatus.REFUSED);
 }
 
 @Test void eventComesForAChildAndForItsParent() {
