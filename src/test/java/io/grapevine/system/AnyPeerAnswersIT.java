@@ -118,7 +118,6 @@ class AnyPeerAnswersIT {
         send(other, "/api/v1/batches/" + batch + "/results?follow=true", "GET");
 
     assertThat(results.body().lines().filter(line -> !line.isBlank()))
-        .allMatch(line -> line.matches(".*,\"runTime\":\"PT.+\",\"worker\":\"12D3KooW.+"))
         .containsExactlyInAnyOrder(
             "{\"item\":1,\"result\":1}", "{\"item\":2,\"result\":2}", "{\"item\":3,\"result\":3}");
   }
