@@ -1,11 +1,11 @@
 package io.grapevine.dashboard;
 
-import java.net.UnknownHostException;
-import java.net.SocketException;
 import io.grapevine.starter.settings.StartupException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.SocketException;
+import java.net.UnknownHostException;
 import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -31,16 +31,22 @@ final class Dashboard implements SmartLifecycle {
       running = startIn(new ServiceClassLoader());
     } catch (IOException | ReflectiveOperationException failed) {
       Throwable cause = NestedExceptionUtils.getMostSpecificCause(failed);
-throw new StartupException("The dashboard cannot start: %s.%s".formatted(cause, advice(cause)), failed);
-}}
+      throw new StartupException(
+          "The dashboard cannot start: %s.%s".formatted(cause, advice(cause)), failed);
+    }
+  }
 
-private static String advice(Throwable cause) {
-return switch (cause) {
-case SocketException _, UnknownHostException _ -> " Check grapevine.dashboard.port and grapevine.dashboard.address.";
-case IOException _ -> " Check that java.io.tmpdir and the folder of the key file are writable.";
-case LinkageError _, ClassNotFoundException _ -> " Check that the application uses the library versions of a supported Spring Boot.";
-default -> "";
-};}
+  private static String advice(Throwable cause) {
+    return switch (cause) {
+      case SocketException _, UnknownHostException _ ->
+          " Check grapevine.dashboard.port and grapevine.dashboard.address.";
+      case IOException _ ->
+          " Check that java.io.tmpdir and the folder of the key file are writable.";
+      case LinkageError _, ClassNotFoundException _ ->
+          " Check that the application uses the library versions of a supported Spring Boot.";
+      default -> "";
+    };
+  }
 
   private Closeable startIn(ServiceClassLoader loader)
       throws IOException, ReflectiveOperationException {

@@ -1,6 +1,5 @@
 package io.grapevine.dashboard;
 
-import org.springframework.util.ClassUtils;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URL;
@@ -12,6 +11,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.Resource;
 import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.FileSystemUtils;
 
 /**
@@ -26,7 +26,6 @@ final class ServiceClassLoader extends URLClassLoader {
   private static final List<String> SHARED =
       List.of(
           "io.grapevine.",
-          
           "com.google.protobuf.",
           "org.slf4j.",
           "org.springframework.dao.",
@@ -34,10 +33,14 @@ final class ServiceClassLoader extends URLClassLoader {
           "tools.jackson.core.",
           "tools.jackson.databind.");
 
-  /** These are shared too, but the service's libraries need a few that an older Spring Boot does not bring. Only those come from the nested jar. */
-private static final String ANNOTATIONS = "com.fasterxml.jackson.annotation.";
+  /**
+   * These are shared too, but the service's libraries need a few that an older Spring Boot does not
+   * bring. Only those come from the nested jar.
+   */
+  private static final String ANNOTATIONS = "com.fasterxml.jackson.annotation.";
 
-static { registerAsParallelCapable();
+  static {
+    registerAsParallelCapable();
   }
 
   private final Path directory;
@@ -61,8 +64,11 @@ static { registerAsParallelCapable();
 
   @Override
   protected Class<?> findClass(String name) throws ClassNotFoundException {
-    if (name.startsWith(ANNOTATIONS) && ClassUtils.isPresent(name, APPLICATION)) { return APPLICATION.loadClass(name); }
-try { return super.findClass(name);
+    if (name.startsWith(ANNOTATIONS) && ClassUtils.isPresent(name, APPLICATION)) {
+      return APPLICATION.loadClass(name);
+    }
+    try {
+      return super.findClass(name);
     } catch (ClassNotFoundException absent) {
       if (isShared(name)) {
         return APPLICATION.loadClass(name);

@@ -73,8 +73,9 @@ public interface WorkHandler {
 
   /**
    * Does one job, whose payload satisfies the schema. The thread is interrupted when the job is
-   * cancelled or its time is over. A handler that gives up must throw, since a normal return after the attempt's timeout is a success. An interrupt does not end a read
-   * from a {@link java.net.Socket}: use a client that handles interrupts, such as {@link
+   * cancelled or its time is over. A handler that gives up must throw, since a normal return after
+   * the attempt's timeout is a success. An interrupt does not end a read from a {@link
+   * java.net.Socket}: use a client that handles interrupts, such as {@link
    * java.net.http.HttpClient}, or set a time limit.
    *
    * <p>Any exception that is not a {@link WorkException} counts as a crash: the failure names its

@@ -1,11 +1,11 @@
 package io.grapevine.starter;
 
-import static io.grapevine.observability.GrapevineMeter.WORKER_STUCK;
 import static io.grapevine.observability.GrapevineMeter.JOBS_DEAD_DELETED_EARLY;
 import static io.grapevine.observability.GrapevineMeter.STORE_COMMITS;
 import static io.grapevine.observability.GrapevineMeter.STORE_WRITES;
 import static io.grapevine.observability.GrapevineMeter.STORE_WRITES_FAILED;
 import static io.grapevine.observability.GrapevineMeter.STORE_WRITES_WAITING;
+import static io.grapevine.observability.GrapevineMeter.WORKER_STUCK;
 
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.StoredQueue;
@@ -100,9 +100,12 @@ class ObservabilityConfiguration {
     }
 
     @Bean
-    MeterBinder grapevineStuckGauge(Peer peer) { return registry -> WORKER_STUCK.gauge(registry, peer.coordination()::stuckThreads); }
+    MeterBinder grapevineStuckGauge(Peer peer) {
+      return registry -> WORKER_STUCK.gauge(registry, peer.coordination()::stuckThreads);
+    }
 
-@Bean MeterBinder grapevineHostGauges(Peer peer) {
+    @Bean
+    MeterBinder grapevineHostGauges(Peer peer) {
       return HostGauges.of(peer.host());
     }
 

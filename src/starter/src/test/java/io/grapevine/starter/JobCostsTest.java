@@ -323,8 +323,15 @@ class JobCostsTest {
           PreparedStatement.class,
           (_, method, arguments) -> {
             Object answer = call(real, method, arguments);
-            if (changesJobs && method.getName().equals("getUpdateCount") && answer instanceof Integer rows) { add(Cost.ROWS, rows); }
-if (!method.getName().startsWith("execute")) { return changesJobs && answer instanceof ResultSet returned ? around(returned) : answer;
+            if (changesJobs
+                && method.getName().equals("getUpdateCount")
+                && answer instanceof Integer rows) {
+              add(Cost.ROWS, rows);
+            }
+            if (!method.getName().startsWith("execute")) {
+              return changesJobs && answer instanceof ResultSet returned
+                  ? around(returned)
+                  : answer;
             }
             int statements = answer instanceof int[] batch ? batch.length : 1;
             add(Cost.ALL_STATEMENTS, statements);

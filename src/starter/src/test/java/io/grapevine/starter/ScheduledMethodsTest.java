@@ -1,86 +1,121 @@
 package io.grapevine.starter;
 
-import java.util.List;
-import java.util.Optional;
-import java.nio.file.Path;
-import io.grapevine.client.JobClient;
-import io.grapevine.client.JobId;
-import io.grapevine.client.JobHandler;
-import io.grapevine.client.JobContext;
-import io.grapevine.client.WorkException;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.io.TempDir;
-import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.boot.ApplicationRunner;
-import org.springframework.boot.ApplicationArguments;
-import org.springframework.boot.SpringApplication;
-import org.springframework.boot.WebApplicationType;
-import io.grapevine.storage.sql.TestPostgres;
+import static io.grapevine.starter.TestApplications.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
-import static io.grapevine.starter.TestApplications.PATIENCE;
+
+import io.grapevine.client.JobClient;
+import io.grapevine.client.JobContext;
+import io.grapevine.client.JobHandler;
+import io.grapevine.client.JobId;
+import io.grapevine.client.WorkException;
+import io.grapevine.storage.sql.TestPostgres;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.ApplicationArguments;
+import org.springframework.boot.ApplicationRunner;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.context.ConfigurableApplicationContext;
 
 /** The schedules of annotated methods follow the instances that run. */
-@Tag("slow") class ScheduledMethodsTest {
-private static final String AT_THREE = "0 3 29 2 *";
-private static final String AT_FOUR = "0 4 29 2 *";
+@Tag("slow")
+class ScheduledMethodsTest {
+  private static final String AT_THREE = "0 3 29 2 *";
+  private static final String AT_FOUR = "0 4 29 2 *";
 
-private final TestApplications applications = new TestApplications();
-private final String store = TestPostgres.freshUrl();
-@TempDir private Path data;
+  private final TestApplications applications = new TestApplications();
+  private final String store = TestPostgres.freshUrl();
+  @TempDir private Path data;
 
-static class Cleaner {
-@JobHandler(value = "cleanup", cron = "${cron}", backoff = "1h") int clean(JobContext job) {
-if (job.attempt() == 1) { throw WorkException.retryable("not now"); }
-return job.attempt(); }
-}
+  static class Cleaner {
+    @JobHandler(value = "cleanup", cron = "${cron}", backoff = "1h")
+    int clean(JobContext job) {
+      if (job.attempt() == 1) {
+        throw WorkException.retryable("not now");
+      }
+      return job.attempt();
+    }
+  }
 
-record FailingRunner(JobClient jobs) implements ApplicationRunner {
-@Override public void run(ApplicationArguments arguments) { throw new IllegalStateException("failed with " + crons(jobs)); }
-}
+  record FailingRunner(JobClient jobs) implements ApplicationRunner {
+    @Override
+    public void run(ApplicationArguments arguments) {
+      throw new IllegalStateException("failed with " + crons(jobs));
+    }
+  }
 
-@AfterEach void stop() { applications.close(); }
+  @AfterEach
+  void stop() {
+    applications.close();
+  }
 
-@Test void releaseThatFailsToStartChangesNoSchedule() {
-start("a", "shop", AT_THREE).close();
-var release = new SpringApplication(PeerAutoConfiguration.class, Cleaner.class, FailingRunner.class);
-release.setWebApplicationType(WebApplicationType.NONE);
-String[] arguments = settings("b", "shop", AT_FOUR).stream().map("--"::concat).toArray(String[]::new);
+  @Test
+  void releaseThatFailsToStartChangesNoSchedule() {
+    start("a", "shop", AT_THREE).close();
+    var release =
+        new SpringApplication(PeerAutoConfiguration.class, Cleaner.class, FailingRunner.class);
+    release.setWebApplicationType(WebApplicationType.NONE);
+    String[] arguments =
+        settings("b", "shop", AT_FOUR).stream().map("--"::concat).toArray(String[]::new);
 
-assertThatThrownBy(() -> release.run(arguments)).hasMessage("failed with " + List.of(AT_THREE));
-}
+    assertThatThrownBy(() -> release.run(arguments)).hasMessage("failed with " + List.of(AT_THREE));
+  }
 
-@Test void rollbackRestoresTheTimesOfTheRemainingInstance() {
-JobClient old = start("a", "shop", AT_THREE).getBean(JobClient.class);
-try (var _ = start("b", "shop", AT_FOUR)) { assertThat(crons(old)).containsExactly(AT_FOUR); }
+  @Test
+  void rollbackRestoresTheTimesOfTheRemainingInstance() {
+    JobClient old = start("a", "shop", AT_THREE).getBean(JobClient.class);
+    try (var _ = start("b", "shop", AT_FOUR)) {
+      assertThat(crons(old)).containsExactly(AT_FOUR);
+    }
 
-await().atMost(PATIENCE).until(() -> crons(old).equals(List.of(AT_THREE)));
-}
+    await().atMost(PATIENCE).until(() -> crons(old).equals(List.of(AT_THREE)));
+  }
 
-@Test void secondApplicationWithTheSameScheduledHandlerDoesNotStart() {
-JobClient archive = start("a", "archive", AT_THREE).getBean(JobClient.class);
+  @Test
+  void secondApplicationWithTheSameScheduledHandlerDoesNotStart() {
+    JobClient archive = start("a", "archive", AT_THREE).getBean(JobClient.class);
 
-assertThatThrownBy(() -> start("b", "orders", AT_FOUR)).hasMessageContainingAll("archive", "orders", "cleanup");
+    assertThatThrownBy(() -> start("b", "orders", AT_FOUR))
+        .hasMessageContainingAll("archive", "orders", "cleanup");
 
-assertThat(crons(archive)).containsExactly(AT_THREE);
-assertThat(start("c", "archive", AT_THREE).isActive()).isTrue();
-}
+    assertThat(crons(archive)).containsExactly(AT_THREE);
+    assertThat(start("c", "archive", AT_THREE).isActive()).isTrue();
+  }
 
-@Test void nextTurnEndsThePauseBeforeARetry() throws Exception {
-JobClient jobs = start("a", "shop", "* * * * * *").getBean(JobClient.class);
+  @Test
+  void nextTurnEndsThePauseBeforeARetry() throws Exception {
+    JobClient jobs = start("a", "shop", "* * * * * *").getBean(JobClient.class);
 
-JobId turn = await().atMost(PATIENCE).until(() -> jobs.schedules().getFirst().lastJob(), Optional::isPresent).orElseThrow();
+    JobId turn =
+        await()
+            .atMost(PATIENCE)
+            .until(() -> jobs.schedules().getFirst().lastJob(), Optional::isPresent)
+            .orElseThrow();
 
-assertThat(jobs.await(turn, PATIENCE).as(Integer.class)).isEqualTo(2);
-}
+    assertThat(jobs.await(turn, PATIENCE).as(Integer.class)).isEqualTo(2);
+  }
 
-private static List<String> crons(JobClient jobs) { return jobs.schedules().stream().flatMap(it -> it.cron().stream()).toList(); }
+  private static List<String> crons(JobClient jobs) {
+    return jobs.schedules().stream().flatMap(it -> it.cron().stream()).toList();
+  }
 
-private ConfigurableApplicationContext start(String folder, String name, String cron) { return applications.start(settings(folder, name, cron), Cleaner.class); }
+  private ConfigurableApplicationContext start(String folder, String name, String cron) {
+    return applications.start(settings(folder, name, cron), Cleaner.class);
+  }
 
-private List<String> settings(String folder, String name, String cron) {
-return TestApplications.instance(data.resolve(folder), "", "grapevine.storage.url=" + store, "spring.application.name=" + name, "cron=" + cron); }
+  private List<String> settings(String folder, String name, String cron) {
+    return TestApplications.instance(
+        data.resolve(folder),
+        "",
+        "grapevine.storage.url=" + store,
+        "spring.application.name=" + name,
+        "cron=" + cron);
+  }
 }

@@ -492,7 +492,8 @@ class InferenceHandlerTest {
               streamed().payload(),
               Duration.ofMinutes(1),
               null,
-              1, Map.of()),
+              1,
+              Map.of()),
           heard);
       begun.await();
       runner.stop(Runs.assignment(1));

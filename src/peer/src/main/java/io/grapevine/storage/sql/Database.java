@@ -90,9 +90,12 @@ public final class Database implements AutoCloseable {
    */
   public static Database open(DatabaseConfig config, UnaryOperator<ConnectionFactory> wrapper) {
     if ((config.url().equals(MEMORY) || config.url().startsWith(SqliteFile.URL)) && !hasSqlite()) {
-throw new StoreException("The store needs SQLite, whose driver is missing. Add the dependency org.xerial:sqlite-jdbc, or use PostgreSQL.");
-}
-if (config.url().equals(MEMORY)) { return openMemory(config);
+      throw new StoreException(
+          "The store needs SQLite, whose driver is missing. Add the dependency"
+              + " org.xerial:sqlite-jdbc, or use PostgreSQL.");
+    }
+    if (config.url().equals(MEMORY)) {
+      return openMemory(config);
     }
     if (config.url().startsWith(SqliteFile.URL)) {
       return openFile(config, wrapper);
@@ -154,9 +157,11 @@ if (config.url().equals(MEMORY)) { return openMemory(config);
   }
 
   /** Whether the driver is there, which an application on PostgreSQL may exclude. */
-public static boolean hasSqlite() { return Database.class.getResource("/org/sqlite/JDBC.class") != null; }
+  public static boolean hasSqlite() {
+    return Database.class.getResource("/org/sqlite/JDBC.class") != null;
+  }
 
-private static Database openMemory(DatabaseConfig config) {
+  private static Database openMemory(DatabaseConfig config) {
     DataSource source = SqliteMemory.source();
     try {
       Connection first = source.getConnection();

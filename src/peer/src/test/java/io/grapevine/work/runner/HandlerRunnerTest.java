@@ -1,8 +1,5 @@
 package io.grapevine.work.runner;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.function.Predicate;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -44,10 +41,13 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.test.util.ReflectionTestUtils;
 
 @Tag("slow")
@@ -90,7 +90,8 @@ class HandlerRunnerTest {
 
   private void start(HandlerRunner runner, Assignment assignment, Duration limit) {
     runner.start(
-        new StartRun(assignment, TestHandler.TYPE, Runs.json("{}"), limit, null, 1, Map.of()), heard);
+        new StartRun(assignment, TestHandler.TYPE, Runs.json("{}"), limit, null, 1, Map.of()),
+        heard);
   }
 
   private Failure failureOf(TestHandler.Work work) throws InterruptedException {
@@ -132,7 +133,8 @@ class HandlerRunnerTest {
   @Test
   void resultIsReportedWithItsUsage() throws Exception {
     HandlerRunner runner = runner(job -> ofSize(3));
-    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("[12]"), LONG, null, 1, Map.of()), heard);
+    runner.start(
+        new StartRun(FIRST, TestHandler.TYPE, Runs.json("[12]"), LONG, null, 1, Map.of()), heard);
     Runs.Done done = heard.awaitDone();
     assertThat(done.assignment()).isEqualTo(FIRST);
     assertThat(done.result().mediaType()).isEqualTo("text/plain");
@@ -171,7 +173,8 @@ class HandlerRunnerTest {
               write(output, 3);
               return WorkResult.WRITTEN;
             });
-    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null, 1, Map.of()), heard);
+    runner.start(
+        new StartRun(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null, 1, Map.of()), heard);
     Runs.Done done = heard.awaitDone();
     assertThat(done.result()).isEqualTo(Content.of("text/plain", new byte[5]));
     assertThat(done.usage().resultSize()).isEqualTo(5);
@@ -187,7 +190,8 @@ class HandlerRunnerTest {
               write(job.output("text/plain"), 3);
               return WorkResult.WRITTEN;
             });
-    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null, 1, Map.of()), heard);
+    runner.start(
+        new StartRun(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null, 1, Map.of()), heard);
     assertThat(heard.awaitDone().result().size()).isEqualTo(3);
   }
 
@@ -229,7 +233,8 @@ class HandlerRunnerTest {
               return ofSize(1);
             });
     runner.start(
-        new StartRun(FIRST, TestHandler.TYPE, Runs.json("{\"n\":7}"), LONG, null, 1, Map.of()), heard);
+        new StartRun(FIRST, TestHandler.TYPE, Runs.json("{\"n\":7}"), LONG, null, 1, Map.of()),
+        heard);
     heard.awaitDone();
     assertThat(context.get().attempt()).isEqualTo(FIRST.attempt());
     assertThat(context.get().isCancelled()).isTrue();
@@ -379,7 +384,9 @@ class HandlerRunnerTest {
             });
     HandlerRunner runner = runner(handler, GRACE);
     for (String payload : List.of("{\"n\": \"x\"}", "{", "", "\u0000")) {
-      runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json(payload), LONG, null, 1, Map.of()), heard);
+      runner.start(
+          new StartRun(FIRST, TestHandler.TYPE, Runs.json(payload), LONG, null, 1, Map.of()),
+          heard);
       Failure failure = heard.awaitFailure();
       assertThat(failure.code()).isEqualTo(FailureCode.INPUT_REJECTED);
       assertThat(failure.retryable()).isFalse();
@@ -437,66 +444,90 @@ class HandlerRunnerTest {
     assertThat(heard.unexpectedEndings()).isZero();
   }
 
-@Test void stoppedRunEndsOnlyWhenItsHandlerReturns() throws Exception {
-HandlerRunner runner = runner(job -> blockIgnoringInterrupts());
-start(runner, FIRST, LONG); entered.await(); runner.stop(FIRST);
-await().until(() -> runner.stuckThreads() == 1);
-assertThat(heard.unexpectedEndings()).isZero();
+  @Test
+  void stoppedRunEndsOnlyWhenItsHandlerReturns() throws Exception {
+    HandlerRunner runner = runner(job -> blockIgnoringInterrupts());
+    start(runner, FIRST, LONG);
+    entered.await();
+    runner.stop(FIRST);
+    await().until(() -> runner.stuckThreads() == 1);
+    assertThat(heard.unexpectedEndings()).isZero();
 
-release.countDown();
-assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.CANCELLED);
-assertThat(runner.stuckThreads()).isZero();
-}
+    release.countDown();
+    assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.CANCELLED);
+    assertThat(runner.stuckThreads()).isZero();
+  }
 
-/** Starts a run that keeps its interrupt flag, as JDBC does, and waits until it is overdue. */
-private HandlerRunner overdue() {
-HandlerRunner runner = runner(_ -> { blockIgnoringInterrupts(); Thread.currentThread().interrupt(); return ofSize(Bytes.MAX_PIECE + 1); });
-start(runner, FIRST, Duration.ofSeconds(2));
-await().until(() -> heard.progress().toString().contains("overdue"));
-return runner;
-}
+  /** Starts a run that keeps its interrupt flag, as JDBC does, and waits until it is overdue. */
+  private HandlerRunner overdue() {
+    HandlerRunner runner =
+        runner(
+            _ -> {
+              blockIgnoringInterrupts();
+              Thread.currentThread().interrupt();
+              return ofSize(Bytes.MAX_PIECE + 1);
+            });
+    start(runner, FIRST, Duration.ofSeconds(2));
+    await().until(() -> heard.progress().toString().contains("overdue"));
+    return runner;
+  }
 
-@Test void overdueHandlerThatReturnsHasSucceeded() throws Exception {
-assertThat(overdue().stuckThreads()).isOne();
+  @Test
+  void overdueHandlerThatReturnsHasSucceeded() throws Exception {
+    assertThat(overdue().stuckThreads()).isOne();
 
-release.countDown();
+    release.countDown();
 
-assertThat(heard.awaitDone().result().size()).isEqualTo(Bytes.MAX_PIECE + 1);
-}
+    assertThat(heard.awaitDone().result().size()).isEqualTo(Bytes.MAX_PIECE + 1);
+  }
 
-@Test void overdueRunThatIsStoppedLosesItsResult() throws Exception {
-overdue().stop(FIRST);
+  @Test
+  void overdueRunThatIsStoppedLosesItsResult() throws Exception {
+    overdue().stop(FIRST);
 
-release.countDown();
+    release.countDown();
 
-assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.DEADLINE_EXCEEDED);
-}
+    assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.DEADLINE_EXCEEDED);
+  }
 
-@ParameterizedTest @ValueSource(ints = {0, 2})
-void stuckThreadsBlockOnlyTheTypesWhoseSlotsTheyFill(int concurrency) throws Exception {
-Semaphore inside = new Semaphore(0);
-WorkType sharing = new WorkType("sharing");
-WorkType apart = new WorkType("apart");
-HandlerRunner runner = Runners.of(new HandlerCatalog(List.of(
- TestHandler.of(_ -> { inside.release(); return blockIgnoringInterrupts(); }),
- new TestHandler(sharing, "{}", "{}", 1, _ -> ofSize(1)), new TestHandler(apart, "{}", "{}", 1, _ -> ofSize(1)))),
- Map.of(TestHandler.TYPE, concurrency, sharing, 0, apart, 1), new RunnerConfig(PeerSettings.spool(), GRACE, LONG, 2));
-made.set(runner);
-Predicate<WorkType> isBlocked = type -> runner.readiness(type, Requirements.NONE).isFault();
-for (int number : List.of(1, 2)) {
-assertThat(isBlocked).rejects(TestHandler.TYPE);
-start(runner, Runs.assignment(number), LONG); inside.acquire(); runner.stop(Runs.assignment(number));
-await().until(() -> runner.stuckThreads() == number);
-}
+  @ParameterizedTest
+  @ValueSource(ints = {0, 2})
+  void stuckThreadsBlockOnlyTheTypesWhoseSlotsTheyFill(int concurrency) throws Exception {
+    Semaphore inside = new Semaphore(0);
+    WorkType sharing = new WorkType("sharing");
+    WorkType apart = new WorkType("apart");
+    HandlerRunner runner =
+        Runners.of(
+            new HandlerCatalog(
+                List.of(
+                    TestHandler.of(
+                        _ -> {
+                          inside.release();
+                          return blockIgnoringInterrupts();
+                        }),
+                    new TestHandler(sharing, "{}", "{}", 1, _ -> ofSize(1)),
+                    new TestHandler(apart, "{}", "{}", 1, _ -> ofSize(1)))),
+            Map.of(TestHandler.TYPE, concurrency, sharing, 0, apart, 1),
+            new RunnerConfig(PeerSettings.spool(), GRACE, LONG, 2));
+    made.set(runner);
+    Predicate<WorkType> isBlocked = type -> runner.readiness(type, Requirements.NONE).isFault();
+    for (int number : List.of(1, 2)) {
+      assertThat(isBlocked).rejects(TestHandler.TYPE);
+      start(runner, Runs.assignment(number), LONG);
+      inside.acquire();
+      runner.stop(Runs.assignment(number));
+      await().until(() -> runner.stuckThreads() == number);
+    }
 
-assertThat(isBlocked).accepts(TestHandler.TYPE).rejects(apart);
-assertThat(isBlocked.test(sharing)).isEqualTo(concurrency == 0);
-runner.start(new StartRun(Runs.assignment(3), apart, Runs.json("{}"), LONG, null, 1, Map.of()), heard);
-heard.awaitDone();
+    assertThat(isBlocked).accepts(TestHandler.TYPE).rejects(apart);
+    assertThat(isBlocked.test(sharing)).isEqualTo(concurrency == 0);
+    runner.start(
+        new StartRun(Runs.assignment(3), apart, Runs.json("{}"), LONG, null, 1, Map.of()), heard);
+    heard.awaitDone();
 
-release.countDown();
-await().until(() -> !isBlocked.test(TestHandler.TYPE));
-}
+    release.countDown();
+    await().until(() -> !isBlocked.test(TestHandler.TYPE));
+  }
 
   @Test
   void assignmentCannotRunTwiceAtOnce() throws Exception {
@@ -511,7 +542,9 @@ await().until(() -> !isBlocked.test(TestHandler.TYPE));
   @Test
   void disabledTypeFails() throws Exception {
     runner(job -> ofSize(1))
-        .start(new StartRun(FIRST, new WorkType("other"), Runs.json("1"), LONG, null, 1, Map.of()), heard);
+        .start(
+            new StartRun(FIRST, new WorkType("other"), Runs.json("1"), LONG, null, 1, Map.of()),
+            heard);
     assertThat(heard.awaitFailure().detail()).contains("other is not done by this worker");
   }
 
@@ -576,7 +609,9 @@ await().until(() -> !isBlocked.test(TestHandler.TYPE));
   @Test
   void exceptionOfTheListenerIsHarmless() throws Exception {
     HandlerRunner runner = runner(job -> ofSize(1));
-    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null, 1, Map.of()), new Deaf());
+    runner.start(
+        new StartRun(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null, 1, Map.of()),
+        new Deaf());
     await().until(() -> runner.running() == 0);
     start(runner, FIRST, LONG);
     heard.awaitDone();

@@ -1,9 +1,9 @@
 package io.grapevine.job.data;
 
-import java.io.Writer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.InputStreamReader;
+import java.io.Writer;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
@@ -138,8 +138,15 @@ public final class JsonText {
     return out.append('"').toString();
   }
 
-/** Reads to the end of the current string. Jackson 3.0, which Spring Boot 4.0 brings, can do that only by holding the string in memory. */
-public static void skipString(JsonParser parser) {
-if (parser.version().getMinorVersion() == 0) { parser.finishToken(); } else { parser.readString(Writer.nullWriter()); }
-}
+  /**
+   * Reads to the end of the current string. Jackson 3.0, which Spring Boot 4.0 brings, can do that
+   * only by holding the string in memory.
+   */
+  public static void skipString(JsonParser parser) {
+    if (parser.version().getMinorVersion() == 0) {
+      parser.finishToken();
+    } else {
+      parser.readString(Writer.nullWriter());
+    }
+  }
 }

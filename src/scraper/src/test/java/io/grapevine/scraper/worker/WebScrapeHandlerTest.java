@@ -242,7 +242,8 @@ class WebScrapeHandlerTest extends ScrapeFixture {
               Runs.json(payload(server.url("/"))),
               FETCH_TIMEOUT,
               null,
-              1, Map.of()),
+              1,
+              Map.of()),
           heard);
       asked.await();
       runner.stop(Runs.assignment(1));

@@ -145,7 +145,10 @@ final class QueueController {
   private Queues.Defaults defaults(JsonNode members) {
     List<PayloadError> errors = new ArrayList<>();
     JobOptions options =
-        JsonBody.VALUES.readerFor(OptionsView.class).<OptionsView>readValue(members).read(names, errors);
+        JsonBody.VALUES
+            .readerFor(OptionsView.class)
+            .<OptionsView>readValue(members)
+            .read(names, errors);
     if (!errors.isEmpty()) {
       throw invalid("/defaults" + errors.getFirst().pointer(), errors.getFirst().detail());
     }

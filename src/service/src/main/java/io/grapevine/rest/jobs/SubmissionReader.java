@@ -394,7 +394,11 @@ final class SubmissionReader {
           new PayloadError("/payload", "is required: the input of the work type, any JSON value"));
     }
     JsonNode type = options.path("type");
-    JobOptions read = JsonBody.VALUES.readerFor(OptionsView.class).<OptionsView>readValue(options).read(names, errors);
+    JobOptions read =
+        JsonBody.VALUES
+            .readerFor(OptionsView.class)
+            .<OptionsView>readValue(options)
+            .read(names, errors);
     if (!errors.isEmpty()) {
       throw problem.apply(errors);
     }

@@ -269,7 +269,8 @@ class HttpForwardHandlerTest {
       try (HandlerRunner runner =
           Runners.of(new HandlerCatalog(List.of(handler)), Map.of(TYPE, 1))) {
         runner.start(
-            new StartRun(Runs.assignment(1), TYPE, Runs.json("1"), Duration.ofMinutes(1), null, 1, Map.of()),
+            new StartRun(
+                Runs.assignment(1), TYPE, Runs.json("1"), Duration.ofMinutes(1), null, 1, Map.of()),
             heard);
         asked.await();
         runner.stop(Runs.assignment(1));

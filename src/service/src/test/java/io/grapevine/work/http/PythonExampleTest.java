@@ -86,7 +86,13 @@ class PythonExampleTest {
     Runs heard = new Runs();
     runner.start(
         new StartRun(
-            Runs.assignment(number), type, Runs.json(payload), Duration.ofMinutes(1), null, 1, Map.of()),
+            Runs.assignment(number),
+            type,
+            Runs.json(payload),
+            Duration.ofMinutes(1),
+            null,
+            1,
+            Map.of()),
         heard);
     return heard;
   }
