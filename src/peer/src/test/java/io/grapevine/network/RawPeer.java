@@ -1,6 +1,5 @@
 package io.grapevine.network;
 
-import java.util.Map;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.data.Bytes;
@@ -27,6 +26,7 @@ import io.grapevine.testing.JobSamples;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -116,7 +116,9 @@ public final class RawPeer implements AutoCloseable {
         submitter,
         false,
         false,
-        0, 0, Map.of());
+        0,
+        0,
+        Map.of());
   }
 
   private void bidFor(byte[] message) {

@@ -1,8 +1,7 @@
 package io.grapevine.network;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import java.io.SequenceInputStream;
-import java.io.InputStream;
+
 import io.grapevine.job.Content;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.libp2p.host.Stream;
@@ -11,6 +10,8 @@ import io.grapevine.network.wire.WorkCodec;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.network.wire.WorkMessage.Part;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -108,9 +109,16 @@ final class RawWorkStream implements AutoCloseable {
     stream.reset();
   }
 
-/** Leaves the beginning of a large content behind. A real reset would drop an unknown part of it. */
-static void breakAfter(Bytes beginning, Downloads.Rest download) throws IOException { InputStream broken = InputStream.nullInputStream(); broken.close();
-assertThatThrownBy(() -> download.read(new SequenceInputStream(beginning.stream(), broken), 1 << 20)).isInstanceOf(IOException.class); }
+  /**
+   * Leaves the beginning of a large content behind. A real reset would drop an unknown part of it.
+   */
+  static void breakAfter(Bytes beginning, Downloads.Rest download) throws IOException {
+    InputStream broken = InputStream.nullInputStream();
+    broken.close();
+    assertThatThrownBy(
+            () -> download.read(new SequenceInputStream(beginning.stream(), broken), 1 << 20))
+        .isInstanceOf(IOException.class);
+  }
 
   @Override
   public void close() {

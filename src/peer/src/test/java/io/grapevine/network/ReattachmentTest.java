@@ -3,7 +3,6 @@ package io.grapevine.network;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Map;
 import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Failure;
@@ -20,6 +19,7 @@ import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEvent;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -147,7 +147,9 @@ class ReattachmentTest {
             null,
             false,
             false,
-            0, 0, Map.of()));
+            0,
+            0,
+            Map.of()));
     return stream;
   }
 }

@@ -54,7 +54,8 @@ class SickPeersTest {
   SickPeersTest(@TempDir Path folder) throws IOException {
     var catalog = new HandlerCatalog(List.of(new ScriptedEcho(new EchoHandler(1), this::work)));
     var types = Map.of(ECHO, 1);
-    var runner = Runners.of(catalog, types, RunnerConfig.of(new Spool(folder, () -> workerDisk), 2));
+    var runner =
+        Runners.of(catalog, types, RunnerConfig.of(new Spool(folder, () -> workerDisk), 2));
     worker =
         TestPeer.of(Networks.OWN, setup -> setup.worker(Settings.worker(types).config(), runner));
     requester = TestPeer.of(Networks.OWN, setup -> setup.journal(journal));

@@ -62,9 +62,14 @@ public final class TestPeer implements AutoCloseable {
 
   private Runnable closeStore = () -> {};
 
-  private TestPeer(Networks networks, UnaryOperator<PeerComponentsBuilder> change) throws IOException { this(networks, Networks.CONFIG, change); }
+  private TestPeer(Networks networks, UnaryOperator<PeerComponentsBuilder> change)
+      throws IOException {
+    this(networks, Networks.CONFIG, change);
+  }
 
-private TestPeer(Networks networks, NetworkConfig config, UnaryOperator<PeerComponentsBuilder> change) throws IOException {
+  private TestPeer(
+      Networks networks, NetworkConfig config, UnaryOperator<PeerComponentsBuilder> change)
+      throws IOException {
     network = networks.start();
     PeerNetwork watched = new PeerNetwork(network.host(), new WatchedGossip(), network.discovery());
     exchange = new Libp2pJobNetwork(watched, config, new Complaints(), JobTracing.NONE);
@@ -95,10 +100,15 @@ private TestPeer(Networks networks, NetworkConfig config, UnaryOperator<PeerComp
   }
 
   /** A worker that echoes, and keeps no ledger. */
-static TestPeer mereWorker() throws IOException { ScriptedRunner runner = new ScriptedRunner(payload -> payload);
-return new TestPeer(Networks.OWN, new NetworkConfig(PeerSettings.spool(), Set.of(), Networks.NO_GUESTS, false), setup -> setup.worker(Settings.worker(runner.concurrency()).config(), runner)); }
+  static TestPeer mereWorker() throws IOException {
+    ScriptedRunner runner = new ScriptedRunner(payload -> payload);
+    return new TestPeer(
+        Networks.OWN,
+        new NetworkConfig(PeerSettings.spool(), Set.of(), Networks.NO_GUESTS, false),
+        setup -> setup.worker(Settings.worker(runner.concurrency()).config(), runner));
+  }
 
-/** A worker that waits so long for its runs when it stops. */
+  /** A worker that waits so long for its runs when it stops. */
   static TestPeer worker(Networks networks, ScriptedRunner.Script script, Duration drainLimit)
       throws IOException {
     ScriptedRunner runner = new ScriptedRunner(script);
@@ -156,8 +166,7 @@ return new TestPeer(Networks.OWN, new NetworkConfig(PeerSettings.spool(), Set.of
 
   /** Lets the journal of this peer make the children of parents. */
   public void tendParents(SqlJobJournal journal) {
-    journal.tendParents(
-        coordination.childPolicy(ScheduleGuard.NONE), PeerSettings.spool());
+    journal.tendParents(coordination.childPolicy(ScheduleGuard.NONE), PeerSettings.spool());
   }
 
   public JobTrees.Counts counts(JobId parent) {

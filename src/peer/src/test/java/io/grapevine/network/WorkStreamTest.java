@@ -241,9 +241,10 @@ class WorkStreamTest {
 
     assertThat(other.read()).containsExactly(7);
     other.skipContent(3);
-    var rest = new Downloads(Networks.CONFIG.spool()).restOf(JobSamples.peer(1), JobSamples.job(1), PAYLOAD);
-assertThat(other.readContent(PAYLOAD.size(), rest, () -> {}))
-        .isSameAs(PAYLOAD.bytes());
+    var rest =
+        new Downloads(Networks.CONFIG.spool())
+            .restOf(JobSamples.peer(1), JobSamples.job(1), PAYLOAD);
+    assertThat(other.readContent(PAYLOAD.size(), rest, () -> {})).isSameAs(PAYLOAD.bytes());
     assertThatThrownBy(other::read).isInstanceOf(EOFException.class);
   }
 

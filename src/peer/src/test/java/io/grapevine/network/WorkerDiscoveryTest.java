@@ -68,11 +68,19 @@ class WorkerDiscoveryTest {
 
   @Test
   void peersWithALedgerMeetThroughAWorkerThatHearsNoOutcomes() throws Exception {
-TestPeer hub = start(TestPeer.mereWorker()); TestPeer one = joined(TestPeer.requester(Networks.OWN), hub); TestPeer other = joined(TestPeer.requester(Networks.OWN), hub);
-await().atMost(PATIENCE).until(() -> one.network.gossip().subscribers(Topics.OUTCOMES).contains(other.id()));
-allSucceed(List.of(one), 3); await().atMost(PATIENCE).until(() -> other.outcomes().size() == 3);
-assertThat(one.network.gossip().subscribers(Topics.OUTCOMES)).containsExactly(other.id()); assertThat(hub.outcomes()).isEmpty();
-assertThat(hub.network.gossip().topics()).extracting(it -> it.topic()).containsExactlyInAnyOrder(Topics.PEERS, Topics.offers(ScriptedRunner.ECHO));
+    TestPeer hub = start(TestPeer.mereWorker());
+    TestPeer one = joined(TestPeer.requester(Networks.OWN), hub);
+    TestPeer other = joined(TestPeer.requester(Networks.OWN), hub);
+    await()
+        .atMost(PATIENCE)
+        .until(() -> one.network.gossip().subscribers(Topics.OUTCOMES).contains(other.id()));
+    allSucceed(List.of(one), 3);
+    await().atMost(PATIENCE).until(() -> other.outcomes().size() == 3);
+    assertThat(one.network.gossip().subscribers(Topics.OUTCOMES)).containsExactly(other.id());
+    assertThat(hub.outcomes()).isEmpty();
+    assertThat(hub.network.gossip().topics())
+        .extracting(it -> it.topic())
+        .containsExactlyInAnyOrder(Topics.PEERS, Topics.offers(ScriptedRunner.ECHO));
   }
 
   @Test

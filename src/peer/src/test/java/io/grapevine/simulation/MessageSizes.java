@@ -155,7 +155,9 @@ final class MessageSizes {
                   submitter,
                   dial.mayWait(),
                   false,
-                  0, 0, Map.of()));
+                  0,
+                  0,
+                  Map.of()));
       case SchedulerEffect.SendPayload _ ->
           frame(new WorkMessage.Payload(Content.JSON, 1_024, null));
       case SchedulerEffect.AcknowledgeResult _ -> frame(new WorkMessage.Acknowledgement());

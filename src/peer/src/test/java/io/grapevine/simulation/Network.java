@@ -1,7 +1,7 @@
 package io.grapevine.simulation;
 
-import io.grapevine.limits.Comparables;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.limits.Comparables;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.worker.WorkerEvent;
 import java.time.Duration;
@@ -16,15 +16,15 @@ import java.util.Set;
 /** The links between all peers, with every fault of the faults. */
 final class Network {
   private static final double BREAK_IS_NOTICED = 0.8;
-private static final int PIECE = 32 << 10;
+  private static final int PIECE = 32 << 10;
 
   private final World world;
 
   /** Whether most jobs take only milliseconds, so that workers hold some. */
   boolean hasShortJobs;
 
-/** The time that each byte of a large payload takes. */
-long nanosPerByte;
+  /** The time that each byte of a large payload takes. */
+  long nanosPerByte;
 
   private final Map<PeerId, SimulatedPeer> peers = new LinkedHashMap<>();
   private final Set<Set<Integer>> partitions = new LinkedHashSet<>();
@@ -96,10 +96,14 @@ long nanosPerByte;
 
   /** A message to the worker on the stream of its attempt. */
   void toWorker(WorkStream stream, WorkerEvent event) {
-if (event instanceof WorkerEvent.PayloadReceived whole) {
-for (long left = whole.payload().size(); left > PIECE; left -= PIECE) {
-stream.worker.latestArrival = Comparables.max(stream.worker.latestArrival, world.now()).plusNanos(PIECE * nanosPerByte);
-toWorker(stream, new WorkerEvent.PayloadArriving(stream.assignment)); } }
+    if (event instanceof WorkerEvent.PayloadReceived whole) {
+      for (long left = whole.payload().size(); left > PIECE; left -= PIECE) {
+        stream.worker.latestArrival =
+            Comparables.max(stream.worker.latestArrival, world.now())
+                .plusNanos(PIECE * nanosPerByte);
+        toWorker(stream, new WorkerEvent.PayloadArriving(stream.assignment));
+      }
+    }
     deliver(
         stream, stream.requester, stream.worker, () -> stream.worker.peer.received(stream, event));
   }

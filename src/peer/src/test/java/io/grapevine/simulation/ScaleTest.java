@@ -1,14 +1,14 @@
 package io.grapevine.simulation;
 
-import io.grapevine.worker.WorkerEffect;
-import io.grapevine.scheduler.SchedulerEffect;
-import io.grapevine.libp2p.peer.PeerId;
-import java.time.Instant;
-import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.simulation.ScaleRun.Arrivals;
 import io.grapevine.simulation.ScaleRun.Result;
+import io.grapevine.worker.WorkerEffect;
+import java.time.Duration;
+import java.time.Instant;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -47,17 +47,41 @@ class ScaleTest {
   }
 
   @Test
-  void messagesForEachJobOfABacklogDoNotGrowWithTheWorkers() { assertThat(messagesForEachJob(64)).isLessThan(1.05 * messagesForEachJob(3));
+  void messagesForEachJobOfABacklogDoNotGrowWithTheWorkers() {
+    assertThat(messagesForEachJob(64)).isLessThan(1.05 * messagesForEachJob(3));
   }
 
-/** Counts what the requester sends and receives, with a copy of each offer for each worker. All are equally far away, since that decides how many jobs they hold. */
-private double messagesForEachJob(int workers) { MeteredLinks links = new MeteredLinks(sizes, 1, workers + 1); SpreadWorld world = new SpreadWorld(1, new Links() {
-@Override public void sent(PeerId requester, SchedulerEffect effect, Instant now) { links.sent(requester, effect, now); }
+  /**
+   * Counts what the requester sends and receives, with a copy of each offer for each worker. All
+   * are equally far away, since that decides how many jobs they hold.
+   */
+  private double messagesForEachJob(int workers) {
+    MeteredLinks links = new MeteredLinks(sizes, 1, workers + 1);
+    SpreadWorld world =
+        new SpreadWorld(
+            1,
+            new Links() {
+              @Override
+              public void sent(PeerId requester, SchedulerEffect effect, Instant now) {
+                links.sent(requester, effect, now);
+              }
 
-@Override public void sent(WorkerEffect effect) { links.sent(effect); } });
-SpreadWorld.Requester requester = world.requester(); int jobs = 20 * workers;
-for (int count = 0; count < workers; count++) { world.machine(2, 1).trip = Duration.ofMillis(80); }
-for (int count = 0; count < jobs; count++) { requester.submit(1); }
-world.untilDone(); double each = (double) (links.directMessages + links.offers * workers) / jobs;
-System.out.printf("Messages for each job among %d workers: %.2f%n", workers, each); return each; }
+              @Override
+              public void sent(WorkerEffect effect) {
+                links.sent(effect);
+              }
+            });
+    SpreadWorld.Requester requester = world.requester();
+    int jobs = 20 * workers;
+    for (int count = 0; count < workers; count++) {
+      world.machine(2, 1).trip = Duration.ofMillis(80);
+    }
+    for (int count = 0; count < jobs; count++) {
+      requester.submit(1);
+    }
+    world.untilDone();
+    double each = (double) (links.directMessages + links.offers * workers) / jobs;
+    System.out.printf("Messages for each job among %d workers: %.2f%n", workers, each);
+    return each;
+  }
 }

@@ -251,7 +251,8 @@ final class SimulatedRequester {
             dial.lease(),
             null,
             dial.mayWait(),
-            dial.number(), Map.of());
+            dial.number(),
+            Map.of());
     WorkStream stream = new WorkStream(award.assignment(), dial.credential(), peer, worker);
     streams.put(dial.attempt(), stream);
     present(stream, award);

@@ -283,7 +283,8 @@ final class SimulatedWorker {
           assignment, Failure.transientFailure(FailureCode.WORK_FAILED, "clumsy"));
     }
     Content result = Simulation.resultOf(attempt.job());
-    return new WorkerEvent.RunCompleted(assignment, result, new Usage(needed, start.payload().size(), result.size()));
+    return new WorkerEvent.RunCompleted(
+        assignment, result, new Usage(needed, start.payload().size(), result.size()));
   }
 
   private Failure limit() {

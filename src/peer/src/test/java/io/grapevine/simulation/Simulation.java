@@ -53,9 +53,11 @@ final class Simulation {
   private static final Duration TIMER_SLACK = Duration.ofMillis(90);
 
   /** Neither travels with its award, and a worker would keep the second one on its disk. */
-private static final List<Content> LARGE = List.of(Content.of("text/plain", new byte[70_000]), Content.of("text/plain", new byte[140_000]));
+  private static final List<Content> LARGE =
+      List.of(
+          Content.of("text/plain", new byte[70_000]), Content.of("text/plain", new byte[140_000]));
 
-private static final int POISON_EVERY = 7;
+  private static final int POISON_EVERY = 7;
   private static final double LOSS_OF_DISK = 0.1;
 
   /** Time in which jobs end that are past theirs when a store works again. */
@@ -75,8 +77,8 @@ private static final int POISON_EVERY = 7;
   private final List<SimulatedPeer> requesters = new ArrayList<>();
   private final Duration slack;
 
-/** A limit that leaves room for several payloads. */
-private final int maxBytes;
+  /** A limit that leaves room for several payloads. */
+  private final int maxBytes;
 
   /** Whether jobs may end late, because a store failed. */
   private final boolean harmsStores;
@@ -95,9 +97,9 @@ private final int maxBytes;
     hasSickMachines = Math.floorMod(seed, 4) >= 2;
     world = new World(random, FaultRates.any(random), transcript);
     network = new Network(world);
-boolean hasSlowLinks = Math.floorMod(seed, 5) == 3;
-network.nanosPerByte = hasSlowLinks ? random.nextLong(100, 3_000) : 0;
-maxBytes = hasSlowLinks ? 1 << 20 : 1_000;
+    boolean hasSlowLinks = Math.floorMod(seed, 5) == 3;
+    network.nanosPerByte = hasSlowLinks ? random.nextLong(100, 3_000) : 0;
+    maxBytes = hasSlowLinks ? 1 << 20 : 1_000;
     // A job may be on its way to the store at its deadline. It is then claimed, and concluded.
     slack = TIMER_SLACK.plusMillis(3 * world.faults().commitMillis());
     harmsStores = world.faults().harmStores();
@@ -467,7 +469,8 @@ maxBytes = hasSlowLinks ? 1 << 20 : 1_000;
         world.between(300, 3_000),
         random.nextBoolean() ? ReconnectPolicy.defaults() : anyReattachment(),
         small
-            ? new JobQueueLimits(1 + random.nextInt(3), maxBytes, 1 + random.nextInt(3), maxBytes / 2)
+            ? new JobQueueLimits(
+                1 + random.nextInt(3), maxBytes, 1 + random.nextInt(3), maxBytes / 2)
             : Settings.queue(),
         true,
         random.nextInt(8) == 0 ? 5 : 10_000);
@@ -532,7 +535,10 @@ maxBytes = hasSlowLinks ? 1 << 20 : 1_000;
 
   private JobSpec spec(WorkType type, Duration timeout, int maxAttempts, Delivery delivery) {
     JobId id = world.nextJob();
-    Content payload = network.nanosPerByte > 0 && random.nextBoolean() ? LARGE.get(random.nextInt(LARGE.size())) : JobSamples.content("payload of " + id);
+    Content payload =
+        network.nanosPerByte > 0 && random.nextBoolean()
+            ? LARGE.get(random.nextInt(LARGE.size()))
+            : JobSamples.content("payload of " + id);
     return new JobSpec(
         id,
         type,

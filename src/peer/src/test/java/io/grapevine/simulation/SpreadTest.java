@@ -1,11 +1,10 @@
 package io.grapevine.simulation;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import io.grapevine.job.Content;
 import static io.grapevine.simulation.SpreadWorld.COMPUTE;
 import static java.util.Collections.nCopies;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.Priority;
@@ -30,6 +29,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How well work spreads over unequal machines: the time until the last result. */
@@ -184,26 +184,50 @@ class SpreadTest {
 
   // Slow links
 
-@ParameterizedTest @CsvSource({"0.1, 0, 0", "1, 300000, 0", "1, 0, 300000", "1, 300000, 300000"})
-void farMachineIsKeptBusy(double work, int payloadSize, int resultSize) { machines(2, 1); moveAway(machines.getFirst());
-machines.getFirst().output = Content.of("text/plain", new byte[resultSize]); requester.payloadSize = payloadSize;
-assertThat(burst(nCopies(100, work))).isLessThan(1.1 * 50 * work); assertThat(requester.awards).as("no job comes back").isEqualTo(100); }
-
-@ParameterizedTest @ValueSource(ints = {20, 60, 100})
-void slowFarMachineHoldsNoJobAtTheEndOfTheQueue(int jobs) { machines(2, 1, 2, 0.2); machines.forEach(SpreadTest::moveAway);
-burst(nCopies(60, 0.3)); assertThat(burst(nCopies(jobs, 0.3))).isLessThan(BOUND * ideal(nCopies(jobs, 0.3))); }
-
-  @Test
-  void largeFilesPreferANearMachineToAFasterOne() { machines(2, 1, 2, 2); Machine far = machines.getLast(); moveAway(far);
-requester.payloadSize = 100_000; burst(nCopies(20, 1.0)); far.done = 0; oneByOne(5, 1);
-assertThat(far.done).as("small files").isEqualTo(5); far.done = 0;
-requester.payloadSize = 2_000_000; oneByOne(5, 1); assertThat(far.done).as("large files").isZero();
+  @ParameterizedTest
+  @CsvSource({"0.1, 0, 0", "1, 300000, 0", "1, 0, 300000", "1, 300000, 300000"})
+  void farMachineIsKeptBusy(double work, int payloadSize, int resultSize) {
+    machines(2, 1);
+    moveAway(machines.getFirst());
+    machines.getFirst().output = Content.of("text/plain", new byte[resultSize]);
+    requester.payloadSize = payloadSize;
+    assertThat(burst(nCopies(100, work))).isLessThan(1.1 * 50 * work);
+    assertThat(requester.awards).as("no job comes back").isEqualTo(100);
   }
 
-/** Gives a machine a round trip of 80 ms, and a megabyte a second in each direction. */
-private static void moveAway(Machine machine) { machine.trip = Duration.ofMillis(80); machine.down.nanosPerByte = 1_000; machine.up.nanosPerByte = 1_000; }
+  @ParameterizedTest
+  @ValueSource(ints = {20, 60, 100})
+  void slowFarMachineHoldsNoJobAtTheEndOfTheQueue(int jobs) {
+    machines(2, 1, 2, 0.2);
+    machines.forEach(SpreadTest::moveAway);
+    burst(nCopies(60, 0.3));
+    assertThat(burst(nCopies(jobs, 0.3))).isLessThan(BOUND * ideal(nCopies(jobs, 0.3)));
+  }
 
-// Jobs that compete
+  @Test
+  void largeFilesPreferANearMachineToAFasterOne() {
+    machines(2, 1, 2, 2);
+    Machine far = machines.getLast();
+    moveAway(far);
+    requester.payloadSize = 100_000;
+    burst(nCopies(20, 1.0));
+    far.done = 0;
+    oneByOne(5, 1);
+    assertThat(far.done).as("small files").isEqualTo(5);
+    far.done = 0;
+    requester.payloadSize = 2_000_000;
+    oneByOne(5, 1);
+    assertThat(far.done).as("large files").isZero();
+  }
+
+  /** Gives a machine a round trip of 80 ms, and a megabyte a second in each direction. */
+  private static void moveAway(Machine machine) {
+    machine.trip = Duration.ofMillis(80);
+    machine.down.nanosPerByte = 1_000;
+    machine.up.nanosPerByte = 1_000;
+  }
+
+  // Jobs that compete
 
   @Test
   void requestersShareEvenlyAndOneGetsAllWhenTheOtherIsDone() {

@@ -176,8 +176,8 @@ final class SpreadWorld {
 
     String client = "a client";
 
-/** The least size of the next payloads. */
-int payloadSize;
+    /** The least size of the next payloads. */
+    int payloadSize;
 
     int awards;
     int offers;
@@ -255,7 +255,8 @@ int payloadSize;
                   dial.lease(),
                   null,
                   dial.mayWait(),
-                  1, Map.of()));
+                  1,
+                  Map.of()));
           worker.assignments.put(dial.attempt(), assignment);
         }
         case SchedulerEffect.SendPayload(AttemptId attempt, Content payload) -> {
@@ -389,10 +390,11 @@ int payloadSize;
     /** The way of a message to it. */
     Duration trip = TRIP;
 
-final Direction down = new Direction(); final Direction up = new Direction();
+    final Direction down = new Direction();
+    final Direction up = new Direction();
 
-/** The result of each job. */
-Content output = JobSamples.content("done");
+    /** The result of each job. */
+    Content output = JobSamples.content("done");
 
     private Machine(PeerId id, int processors, int cores, double speed, WorkType... types) {
       this.id = id;
@@ -448,11 +450,21 @@ Content output = JobSamples.content("done");
       }
     }
 
-    private void download(Assignment of, Content payload) { down.carry(payload, () -> tell(of.requester(), new WorkerEvent.PayloadArriving(of)), () -> tell(of.requester(), new WorkerEvent.PayloadReceived(of, payload))); }
+    private void download(Assignment of, Content payload) {
+      down.carry(
+          payload,
+          () -> tell(of.requester(), new WorkerEvent.PayloadArriving(of)),
+          () -> tell(of.requester(), new WorkerEvent.PayloadReceived(of, payload)));
+    }
 
-private void upload(Assignment to, AttemptEvent.ResultReceived done) { up.carry(done.result(), () -> news(to, new AttemptEvent.HeartbeatReceived(to.attempt(), null)), () -> news(to, done)); }
+    private void upload(Assignment to, AttemptEvent.ResultReceived done) {
+      up.carry(
+          done.result(),
+          () -> news(to, new AttemptEvent.HeartbeatReceived(to.attempt(), null)),
+          () -> news(to, done));
+    }
 
-/** A message of a requester arrives. */
+    /** A message of a requester arrives. */
     private void tell(PeerId requester, WorkerEvent event) {
       after(trip.plus(links.delay(requester, id, now)), () -> handle(event));
     }
@@ -484,7 +496,9 @@ private void upload(Assignment to, AttemptEvent.ResultReceived done) { up.carry(
                 Content result,
                 Usage usage,
                 Duration slotFor) ->
-            upload(to, new AttemptEvent.ResultReceived(
+            upload(
+                to,
+                new AttemptEvent.ResultReceived(
                     to.attempt(),
                     result,
                     new Receipt(
@@ -553,8 +567,9 @@ private void upload(Assignment to, AttemptEvent.ResultReceived done) { up.carry(
           (assignment, run) -> {
             if (run.left <= 0) {
               done++;
-              
-              Usage usage = new Usage(Duration.between(run.begun, now), run.payloadSize, output.size());
+
+              Usage usage =
+                  new Usage(Duration.between(run.begun, now), run.payloadSize, output.size());
               ends.add(new WorkerEvent.RunCompleted(assignment, output, usage));
             }
           });
@@ -565,22 +580,33 @@ private void upload(Assignment to, AttemptEvent.ResultReceived done) { up.carry(
   }
 
   /** One direction of a machine's link, which carries one content after the other. */
-final class Direction { long nanosPerByte; private Instant freeAt = START;
+  final class Direction {
+    long nanosPerByte;
+    private Instant freeAt = START;
 
-private void carry(Content content, Runnable eachSecond, Runnable arrival) {
-if (nanosPerByte == 0) { arrival.run(); return; }
-freeAt = (freeAt.isAfter(now) ? freeAt : now).plusNanos(nanosPerByte * content.size());
-Duration time = Duration.between(now, freeAt);
-for (long second = 0; second < time.toSeconds(); second++) { after(Duration.ofSeconds(second), eachSecond); }
-after(time, arrival); } }
+    private void carry(Content content, Runnable eachSecond, Runnable arrival) {
+      if (nanosPerByte == 0) {
+        arrival.run();
+        return;
+      }
+      freeAt = (freeAt.isAfter(now) ? freeAt : now).plusNanos(nanosPerByte * content.size());
+      Duration time = Duration.between(now, freeAt);
+      for (long second = 0; second < time.toSeconds(); second++) {
+        after(Duration.ofSeconds(second), eachSecond);
+      }
+      after(time, arrival);
+    }
+  }
 
-/** A job that runs. */
+  /** A job that runs. */
   private final class Run {
     private final Instant begun = now;
-    private final long payloadSize; private double left;
+    private final long payloadSize;
+    private double left;
 
     Run(Content payload) {
-      payloadSize = payload.size(); left = Double.parseDouble(payload.bytes().slice(0, 32).text());
+      payloadSize = payload.size();
+      left = Double.parseDouble(payload.bytes().slice(0, 32).text());
     }
   }
 }

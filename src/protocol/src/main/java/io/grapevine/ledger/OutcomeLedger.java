@@ -1,7 +1,6 @@
 package io.grapevine.ledger;
 
 import io.grapevine.job.JobId;
-import io.grapevine.job.Outcome;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.OutcomeEnvelope;
 import io.grapevine.libp2p.peer.PeerId;
@@ -24,8 +23,6 @@ public interface OutcomeLedger extends AutoCloseable {
    * that arrive faster than they can be written are dropped and counted.
    */
   void append(OutcomeEnvelope envelope, Instant receivedAt);
-
-  
 
   /** Whether this very envelope was appended lately, so that it need not be checked again. */
   boolean hasSeen(Bytes envelope);

@@ -679,7 +679,9 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
       invalidResult(attempt, "the receipt is for another attempt, requester or worker");
     } else {
       if (spec.isPlain() && isOwn(attempt)) {
-        registry.worker(attempt.worker).delivered(attempt, event.receipt().usage(), event.slotFor().isPositive(), now());
+        registry
+            .worker(attempt.worker)
+            .delivered(attempt, event.receipt().usage(), event.slotFor().isPositive(), now());
       }
       delivered(attempt, event);
     }

@@ -208,8 +208,7 @@ final class Matching {
       WorkerRegistry registry,
       int waiting,
       Instant now) {
-    double seconds =
-        holder.secondsIfHeld(job.spec(), count, now);
+    double seconds = holder.secondsIfHeld(job.spec(), count, now);
     double jobs = 0;
     if (seconds > EQUAL_SECONDS) {
       for (KnownWorker other : eligible(job, registry, now)) {

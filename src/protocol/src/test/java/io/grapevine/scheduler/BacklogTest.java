@@ -197,7 +197,10 @@ class BacklogTest {
     fixture.run(SECOND.multipliedBy(3));
     assertThat(fixture.succeeded()).isEqualTo(900);
     // The credit grows with the successes, and two claims in flight then share it.
-assertThat(claims()).startsWith(4).anyMatch(jobs -> jobs > Bid.MAX_HELD / 2).hasSizeLessThan(40);
+    assertThat(claims())
+        .startsWith(4)
+        .anyMatch(jobs -> jobs > Bid.MAX_HELD / 2)
+        .hasSizeLessThan(40);
     assertThat(claims()).allMatch(jobs -> jobs <= 4 + Bid.MAX_HELD);
     assertThat(started()).isSorted();
   }

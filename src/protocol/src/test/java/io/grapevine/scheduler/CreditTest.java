@@ -1,11 +1,9 @@
 package io.grapevine.scheduler;
 
-import io.grapevine.job.Allowance;
-import io.grapevine.job.message.DeclineReason;
-import java.util.Map;
 import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.job.Allowance;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
@@ -16,9 +14,11 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Usage;
 import io.grapevine.job.message.Bid;
+import io.grapevine.job.message.DeclineReason;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,7 +30,7 @@ class CreditTest {
   private static final Duration SHORT = Duration.ofNanos(250_000);
   private static final Duration SECOND = Duration.ofSeconds(1);
   private static final long MEGABYTE = 1 << 20;
-private static final Slot SLOT = new Slot(JobSamples.reservation(1), JobSamples.SLOT_ORIGIN);
+  private static final Slot SLOT = new Slot(JobSamples.reservation(1), JobSamples.SLOT_ORIGIN);
 
   private final SchedulerFixture fixture = new SchedulerFixture();
 
@@ -38,40 +38,53 @@ private static final Slot SLOT = new Slot(JobSamples.reservation(1), JobSamples.
 
   @Test
   void workerHoldsAsManyJobsAsItFinishesDuringTwoAwards() {
-Credit credit = credit(Duration.ofMillis(1), 0, 0);
-assertThat(credit.room(2, 0)).isEqualTo(20); assertThat(credit.room(22, 0)).isZero();
-assertThat(credit.room(0, 0)).as("no slot would become free").isZero();
-assertThat(credit(Duration.ZERO, 0, 0).room(2, 0)).isEqualTo(Bid.MAX_HELD);
+    Credit credit = credit(Duration.ofMillis(1), 0, 0);
+    assertThat(credit.room(2, 0)).isEqualTo(20);
+    assertThat(credit.room(22, 0)).isZero();
+    assertThat(credit.room(0, 0)).as("no slot would become free").isZero();
+    assertThat(credit(Duration.ZERO, 0, 0).room(2, 0)).isEqualTo(Bid.MAX_HELD);
   }
 
   @Test
-  void gapIncludesTheTransferOfAPayloadByItsSize() { Credit credit = credit(SECOND, MEGABYTE, 0.9);
-assertThat(credit.room(2, 0)).isZero(); assertThat(credit.room(2, MEGABYTE)).isEqualTo(2);
-assertThat(credit.room(2, 2 * MEGABYTE)).isEqualTo(4);
-assertThat(credit.room(2, 100 * MEGABYTE)).as("the link is the limit").isEqualTo(5);
+  void gapIncludesTheTransferOfAPayloadByItsSize() {
+    Credit credit = credit(SECOND, MEGABYTE, 0.9);
+    assertThat(credit.room(2, 0)).isZero();
+    assertThat(credit.room(2, MEGABYTE)).isEqualTo(2);
+    assertThat(credit.room(2, 2 * MEGABYTE)).isEqualTo(4);
+    assertThat(credit.room(2, 100 * MEGABYTE)).as("the link is the limit").isEqualTo(5);
   }
 
   @Test
-  void heldPayloadsKeepToABudgetOfBytes() { Credit credit = credit(SECOND, MEGABYTE, 0.9);
-assertThat(credit.room(2, 1_000 * MEGABYTE)).isEqualTo(2); assertThat(credit.room(2, 3_000 * MEGABYTE)).isZero();
+  void heldPayloadsKeepToABudgetOfBytes() {
+    Credit credit = credit(SECOND, MEGABYTE, 0.9);
+    assertThat(credit.room(2, 1_000 * MEGABYTE)).isEqualTo(2);
+    assertThat(credit.room(2, 3_000 * MEGABYTE)).isZero();
   }
 
   @Test
-  void waitAtTheWorkerIsNotTakenForASlowLink() { Credit credit = credit(SECOND, MEGABYTE, 0.9);
-assertThat(credit.succeeded(SLOT, new Usage(SECOND, MEGABYTE, 0), 60, true)).isBetween(1.9, 2.0);
-assertThat(credit.transferSeconds(MEGABYTE)).isBetween(0.89, 0.91);
+  void waitAtTheWorkerIsNotTakenForASlowLink() {
+    Credit credit = credit(SECOND, MEGABYTE, 0.9);
+    assertThat(credit.succeeded(SLOT, new Usage(SECOND, MEGABYTE, 0), 60, true))
+        .isBetween(1.9, 2.0);
+    assertThat(credit.transferSeconds(MEGABYTE)).isBetween(0.89, 0.91);
   }
 
   @Test
   void unknownOrNegligibleGapLeavesNoRoom() {
-assertThat(new Credit().room(1, 0)).isZero(); assertThat(credit(Duration.ofMillis(160), 0, 0).room(2, 0)).isOne();
-assertThat(credit(Duration.ofMillis(170), 0, 0).room(2, 0)).isZero();
-assertThat(credit(Duration.ofHours(1), MEGABYTE, 4).room(2, MEGABYTE)).isZero();
+    assertThat(new Credit().room(1, 0)).isZero();
+    assertThat(credit(Duration.ofMillis(160), 0, 0).room(2, 0)).isOne();
+    assertThat(credit(Duration.ofMillis(170), 0, 0).room(2, 0)).isZero();
+    assertThat(credit(Duration.ofHours(1), MEGABYTE, 4).room(2, MEGABYTE)).isZero();
   }
 
   @Test
-  void creditGrowsWithEachSuccessAfterAStop() { Credit credit = credit(SHORT, 0, 0); credit.stop();
-for (int room : List.of(0, 4, 8)) { assertThat(credit.room(2, 0)).isEqualTo(room); credit.succeeded(SLOT, new Usage(SHORT, 0, 0), 0, false); }
+  void creditGrowsWithEachSuccessAfterAStop() {
+    Credit credit = credit(SHORT, 0, 0);
+    credit.stop();
+    for (int room : List.of(0, 4, 8)) {
+      assertThat(credit.room(2, 0)).isEqualTo(room);
+      credit.succeeded(SLOT, new Usage(SHORT, 0, 0), 0, false);
+    }
   }
 
   @Test
@@ -86,9 +99,14 @@ for (int room : List.of(0, 4, 8)) { assertThat(credit.room(2, 0)).isEqualTo(room
 
   /** The credit of a worker with two slots, whose awards take 5 ms. */
   private static Credit credit(Duration runTime, long payloadSize, double transferSeconds) {
-Credit credit = new Credit(); credit.granted(2); credit.confirmed(Duration.ofMillis(5));
-double seconds = 0.005 + transferSeconds + runTime.toNanos() / 1e9;
-for (int job = 0; job < 20; job++) { credit.succeeded(SLOT, new Usage(runTime, payloadSize, 0), seconds, false); } return credit;
+    Credit credit = new Credit();
+    credit.granted(2);
+    credit.confirmed(Duration.ofMillis(5));
+    double seconds = 0.005 + transferSeconds + runTime.toNanos() / 1e9;
+    for (int job = 0; job < 20; job++) {
+      credit.succeeded(SLOT, new Usage(runTime, payloadSize, 0), seconds, false);
+    }
+    return credit;
   }
 
   // Which jobs are held
@@ -106,8 +124,12 @@ for (int job = 0; job < 20; job++) { credit.succeeded(SLOT, new Usage(runTime, p
   }
 
   @Test
-  void jobsWithAShortAttemptTimeoutAreHeld() { fixture.worker(1, 1, Duration.ofMillis(25)); submit(1, 20, options -> options.attemptTimeout(SECOND)); fixture.run(SECOND);
-assertThat(fixture.succeeded()).isEqualTo(20); assertThat(heldJobs()).hasSizeGreaterThan(10);
+  void jobsWithAShortAttemptTimeoutAreHeld() {
+    fixture.worker(1, 1, Duration.ofMillis(25));
+    submit(1, 20, options -> options.attemptTimeout(SECOND));
+    fixture.run(SECOND);
+    assertThat(fixture.succeeded()).isEqualTo(20);
+    assertThat(heldJobs()).hasSizeGreaterThan(10);
   }
 
   @Test
@@ -198,7 +220,10 @@ assertThat(fixture.succeeded()).isEqualTo(20); assertThat(heldJobs()).hasSizeGre
   @Test
   void startOfAShortAtMostOnceAttemptIsDurableBeforeItsPayloadLeaves() {
     JobFixture job = JobFixture.of(1, Delivery.AT_MOST_ONCE);
-    job.registry.worker(JobSamples.peer(1)).credit().succeeded(SLOT, new Usage(SHORT, 0, 10), 0, false);
+    job.registry
+        .worker(JobSamples.peer(1))
+        .credit()
+        .succeeded(SLOT, new Usage(SHORT, 0, 10), 0, false);
     assertThat(job.award(1).withSlowDisk().confirmed(1).lines())
         .containsExactly("record AttemptStarted");
     assertThat(job.committed().lines()).containsExactly("payload #1");
@@ -258,26 +283,40 @@ assertThat(fixture.succeeded()).isEqualTo(20); assertThat(heldJobs()).hasSizeGre
   }
 
   @Test
-  void pauseRecallsAHeldJobWhichSpendsNoAttempt() { JobFixture job = recalled();
-job.declined(1, DeclineReason.NO_CAPACITY); job.allowances.seen(Map.of(), job.now);
-assertThat(job.award(2).confirmed(2).workFailed(2, true).wantsSlot()).isTrue();
+  void pauseRecallsAHeldJobWhichSpendsNoAttempt() {
+    JobFixture job = recalled();
+    job.declined(1, DeclineReason.NO_CAPACITY);
+    job.allowances.seen(Map.of(), job.now);
+    assertThat(job.award(2).confirmed(2).workFailed(2, true).wantsSlot()).isTrue();
   }
 
   @Test
-  void pauseLetsAHeldJobFinishThatHasBegun() { JobFixture job = recalled().confirmed(1).heartbeat(1).result(1, 1);
-assertThat(job.outcome().status()).isEqualTo(JobStatus.SUCCEEDED); assertThat(job.story()).filteredOn(line -> line.startsWith("dial")).hasSize(2);
+  void pauseLetsAHeldJobFinishThatHasBegun() {
+    JobFixture job = recalled().confirmed(1).heartbeat(1).result(1, 1);
+    assertThat(job.outcome().status()).isEqualTo(JobStatus.SUCCEEDED);
+    assertThat(job.story()).filteredOn(line -> line.startsWith("dial")).hasSize(2);
   }
 
   @Test
-  void heldJobOutlastsItsAttemptTimeoutWhileItsWorkerIsHeard() { JobSpec plain = JobSamples.spec(1, 3, Delivery.AT_LEAST_ONCE);
-JobOptions options = plain.options().toBuilder().attemptTimeout(SECOND.multipliedBy(2)).build();
-JobFixture job = JobFixture.of(new JobSpec(plain.id(), plain.type(), plain.payload(), options, null, "ada")).hold(1).confirmed(1);
-for (int second = 0; second < 20; second++) { job.after(SECOND).heartbeat(1); }
-assertThat(job.result(1, 1).outcome().status()).isEqualTo(JobStatus.SUCCEEDED);
+  void heldJobOutlastsItsAttemptTimeoutWhileItsWorkerIsHeard() {
+    JobSpec plain = JobSamples.spec(1, 3, Delivery.AT_LEAST_ONCE);
+    JobOptions options = plain.options().toBuilder().attemptTimeout(SECOND.multipliedBy(2)).build();
+    JobFixture job =
+        JobFixture.of(new JobSpec(plain.id(), plain.type(), plain.payload(), options, null, "ada"))
+            .hold(1)
+            .confirmed(1);
+    for (int second = 0; second < 20; second++) {
+      job.after(SECOND).heartbeat(1);
+    }
+    assertThat(job.result(1, 1).outcome().status()).isEqualTo(JobStatus.SUCCEEDED);
   }
 
-private static JobFixture recalled() { JobFixture job = held(); job.allowances.seen(Map.of(JobSamples.ECHO, new Allowance(true, null, 0, 0, 0)), job.now);
-assertThat(job.heartbeat(1).dial().mayWait()).isFalse(); return job; }
+  private static JobFixture recalled() {
+    JobFixture job = held();
+    job.allowances.seen(Map.of(JobSamples.ECHO, new Allowance(true, null, 0, 0, 0)), job.now);
+    assertThat(job.heartbeat(1).dial().mayWait()).isFalse();
+    return job;
+  }
 
   /** The held attempt may have run without being counted, which must not happen twice. */
   @Test

@@ -1,15 +1,15 @@
 package io.grapevine.worker;
 
-import io.grapevine.testing.Settings;
-import java.util.List;
-import java.util.Map;
 import static io.grapevine.worker.WorkerFixture.LEASE;
 import static io.grapevine.worker.WorkerFixture.OTHER;
 import static io.grapevine.worker.WorkerFixture.TIME_LEFT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.testing.JobSamples;
+import io.grapevine.testing.Settings;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -56,46 +56,70 @@ class HeldJobsTest {
   }
 
   @Test
-  void overdueJobGoesBackAndNeverRuns() { fixture.hold(2).payload(2, 1);
-for (int look = 0; look < 3; look++) { assertThat(fixture.whenDue().lines()).containsExactly("heartbeat #2"); }
-assertThat(fixture.whenDue().lines()).containsExactly(GIVEN_BACK); assertThat(fixture.now).isEqualTo(JobSamples.START.plus(HeldJobs.MIN_WAIT));
-assertThat(fixture.completed(1).lines()).doesNotContain("start #2"); assertThat(fixture.hold(2).lines()).containsExactly("decline #2 NO_CAPACITY");
+  void overdueJobGoesBackAndNeverRuns() {
+    fixture.hold(2).payload(2, 1);
+    for (int look = 0; look < 3; look++) {
+      assertThat(fixture.whenDue().lines()).containsExactly("heartbeat #2");
+    }
+    assertThat(fixture.whenDue().lines()).containsExactly(GIVEN_BACK);
+    assertThat(fixture.now).isEqualTo(JobSamples.START.plus(HeldJobs.MIN_WAIT));
+    assertThat(fixture.completed(1).lines()).doesNotContain("start #2");
+    assertThat(fixture.hold(2).lines()).containsExactly("decline #2 NO_CAPACITY");
   }
 
   @Test
-  void jobBehindLongRunsWaitsThreeTimesAsLongAsExpected() { fixture.send(new WorkerEvent.RunTimesFound(JobSamples.ECHO, List.of(Duration.ofSeconds(5))));
-fixture.hold(2).payload(2, 1);
-assertThat(fixture.after(Duration.ofSeconds(15)).lines()).contains("heartbeat #2"); assertThat(fixture.after(HeldJobs.MIN_WAIT).lines()).contains(GIVEN_BACK);
+  void jobBehindLongRunsWaitsThreeTimesAsLongAsExpected() {
+    fixture.send(new WorkerEvent.RunTimesFound(JobSamples.ECHO, List.of(Duration.ofSeconds(5))));
+    fixture.hold(2).payload(2, 1);
+    assertThat(fixture.after(Duration.ofSeconds(15)).lines()).contains("heartbeat #2");
+    assertThat(fixture.after(HeldJobs.MIN_WAIT).lines()).contains(GIVEN_BACK);
   }
 
   @Test
-  void jobStaysOnlyAsLongAsItsPayloadKeepsArriving() { fixture.hold(2, 1 << 20, TIME_LEFT);
-for (int part = 0; part < 5; part++) { assertThat(fixture.after(LEASE.dividedBy(2)).lines()).contains("heartbeat #2"); fixture.send(new WorkerEvent.PayloadArriving(fixture.assignment(2, 1))); }
-assertThat(fixture.after(LEASE).lines()).contains(GIVEN_BACK);
+  void jobStaysOnlyAsLongAsItsPayloadKeepsArriving() {
+    fixture.hold(2, 1 << 20, TIME_LEFT);
+    for (int part = 0; part < 5; part++) {
+      assertThat(fixture.after(LEASE.dividedBy(2)).lines()).contains("heartbeat #2");
+      fixture.send(new WorkerEvent.PayloadArriving(fixture.assignment(2, 1)));
+    }
+    assertThat(fixture.after(LEASE).lines()).contains(GIVEN_BACK);
   }
 
   @Test
-  void jobWithItsPayloadOvertakesOneWithout() { assertThat(fixture.hold(2).hold(3).payload(3, 1).completed(1).lines()).contains("start #3");
+  void jobWithItsPayloadOvertakesOneWithout() {
+    assertThat(fixture.hold(2).hold(3).payload(3, 1).completed(1).lines()).contains("start #3");
   }
 
   @Test
-  void heldJobBeginsWhenTheSlotComesBackFromAnotherRequester() { fixture.hold(2).payload(2, 1).offer(OTHER, 1).after(Duration.ofMillis(600));
-assertThat(fixture.completed(1).lines()).contains("bid 1 for another").doesNotContain("start #2");
-assertThat(fixture.start(OTHER, 3, JobSamples.ECHO, 0).completed(OTHER, 3).lines()).contains("start #2");
+  void heldJobBeginsWhenTheSlotComesBackFromAnotherRequester() {
+    fixture.hold(2).payload(2, 1).offer(OTHER, 1).after(Duration.ofMillis(600));
+    assertThat(fixture.completed(1).lines())
+        .contains("bid 1 for another")
+        .doesNotContain("start #2");
+    assertThat(fixture.start(OTHER, 3, JobSamples.ECHO, 0).completed(OTHER, 3).lines())
+        .contains("start #2");
   }
 
   @Test
   void heldJobGetsTheSlotOfAnotherTypeInItsPool() {
-var pool = new WorkerFixture(Settings.worker(Map.of(JobSamples.ECHO, 0, WorkerFixture.SCRAPE, 0)).sharedSlots(1).config());
-pool.offer(1).start(1).completed(1).offer(WorkerFixture.REQUESTER, WorkerFixture.SCRAPE, 1);
-assertThat(pool.start(WorkerFixture.REQUESTER, 2, WorkerFixture.SCRAPE, 0).lines()).contains("start #2");
-assertThat(pool.hold(3).payload(3, 1).lines()).isEmpty(); assertThat(pool.completed(2).lines()).contains("start #3");
+    var pool =
+        new WorkerFixture(
+            Settings.worker(Map.of(JobSamples.ECHO, 0, WorkerFixture.SCRAPE, 0))
+                .sharedSlots(1)
+                .config());
+    pool.offer(1).start(1).completed(1).offer(WorkerFixture.REQUESTER, WorkerFixture.SCRAPE, 1);
+    assertThat(pool.start(WorkerFixture.REQUESTER, 2, WorkerFixture.SCRAPE, 0).lines())
+        .contains("start #2");
+    assertThat(pool.hold(3).payload(3, 1).lines()).isEmpty();
+    assertThat(pool.completed(2).lines()).contains("start #3");
   }
 
   @Test
-  void payloadsOnTheHeapAreLimited() { IntStream.range(2, 193).forEach(job -> fixture.hold(job, 128 << 10, TIME_LEFT));
-assertThat(fixture.hold(193, 128 << 10, TIME_LEFT).lines()).containsExactly("confirm #193");
-assertThat(fixture.hold(194).lines()).containsExactly("decline #194 NO_CAPACITY"); assertThat(fixture.cancelled(2).hold(195).lines()).containsExactly("confirm #195");
+  void payloadsOnTheHeapAreLimited() {
+    IntStream.range(2, 193).forEach(job -> fixture.hold(job, 128 << 10, TIME_LEFT));
+    assertThat(fixture.hold(193, 128 << 10, TIME_LEFT).lines()).containsExactly("confirm #193");
+    assertThat(fixture.hold(194).lines()).containsExactly("decline #194 NO_CAPACITY");
+    assertThat(fixture.cancelled(2).hold(195).lines()).containsExactly("confirm #195");
   }
 
   @Test
@@ -146,8 +170,8 @@ assertThat(fixture.hold(194).lines()).containsExactly("decline #194 NO_CAPACITY"
 
   @Test
   void jobIsHeldOnlyIfItsAwardAllowsIt() {
-assertThat(fixture.award(2).lines()).containsExactly("decline #2 NO_CAPACITY");
-assertThat(fixture.hold(3).lines()).containsExactly("confirm #3");
+    assertThat(fixture.award(2).lines()).containsExactly("decline #2 NO_CAPACITY");
+    assertThat(fixture.hold(3).lines()).containsExactly("confirm #3");
   }
 
   @Test

@@ -10,12 +10,12 @@ import static io.grapevine.worker.WorkerFixture.SCRAPE;
 import static io.grapevine.worker.WorkerFixture.TIME_LEFT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Map;
 import io.grapevine.job.Client;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -101,7 +101,17 @@ class WorkerAwardTest {
     long tooLarge = fixture.config.maxPayloadSize() + 1;
     fixture.send(
         new WorkerEvent.AwardReceived(
-            assignment, ECHO, 0, tooLarge, PAYLOAD.digest(), TIME_LEFT, LEASE, null, false, 1, Map.of()));
+            assignment,
+            ECHO,
+            0,
+            tooLarge,
+            PAYLOAD.digest(),
+            TIME_LEFT,
+            LEASE,
+            null,
+            false,
+            1,
+            Map.of()));
     assertThat(fixture.lines()).as("too large").containsExactly("decline #1 INVALID");
     assertThat(fixture.award(1).lines()).containsExactly("confirm #1");
   }
@@ -133,7 +143,8 @@ class WorkerAwardTest {
             LEASE,
             client,
             false,
-            1, Map.of()));
+            1,
+            Map.of()));
   }
 
   // Payload

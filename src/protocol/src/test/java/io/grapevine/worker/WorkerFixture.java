@@ -147,8 +147,6 @@ final class WorkerFixture {
     return offers;
   }
 
-
-
   // Awards
 
   /** Attempt 1 of a job is awarded, and no other job waits. */
@@ -183,7 +181,17 @@ final class WorkerFixture {
     Assignment assignment = assign(REQUESTER, job, 1, ECHO);
     return send(
         new WorkerEvent.AwardReceived(
-            assignment, ECHO, 100, payloadSize, PAYLOAD.digest(), timeLeft, LEASE, null, true, 1, Map.of()));
+            assignment,
+            ECHO,
+            100,
+            payloadSize,
+            PAYLOAD.digest(),
+            timeLeft,
+            LEASE,
+            null,
+            true,
+            1,
+            Map.of()));
   }
 
   /** The assignment of an attempt on the latest bid. */
@@ -206,7 +214,8 @@ final class WorkerFixture {
         lease,
         null,
         false,
-        1, Map.of());
+        1,
+        Map.of());
   }
 
   /** The latest reservation; none if the worker did not bid. */

@@ -101,9 +101,12 @@ class WorkerRunTest {
   }
 
   @Test
-  void overdueRunKeepsItsSlotUntilTheRunnerReportsIt() { WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1); fixture.award(1, Duration.ofSeconds(1), LEASE).payload(1, 1);
-assertThat(fixture.after(Duration.ofMinutes(1)).lines()).containsExactly("heartbeat #1"); assertThat(fixture.runs()).isOne();
-assertThat(fixture.completed(1).lines()).singleElement().asString().startsWith("result #1");
+  void overdueRunKeepsItsSlotUntilTheRunnerReportsIt() {
+    WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1);
+    fixture.award(1, Duration.ofSeconds(1), LEASE).payload(1, 1);
+    assertThat(fixture.after(Duration.ofMinutes(1)).lines()).containsExactly("heartbeat #1");
+    assertThat(fixture.runs()).isOne();
+    assertThat(fixture.completed(1).lines()).singleElement().asString().startsWith("result #1");
   }
 
   @Test
@@ -135,24 +138,28 @@ assertThat(fixture.completed(1).lines()).singleElement().asString().startsWith("
 
   @Test
   void resultOfALostRequesterIsCheckedUntilItIsCancelled() {
-for (WorkerFixture lost : List.of(WorkerFixture.running().lost(1).completed(1), WorkerFixture.running().completed(1).lost(1))) {
-assertThat(lost.after(OpenAttempt.CHECK_PAUSE).lines()).contains("check #1");
-assertThat(lost.after(OpenAttempt.CHECK_PAUSE).lines()).contains("check #1");
-assertThat(lost.cancelled(1).worker.isIdle()).isTrue();
-assertThat(lost.award(1).lines()).containsExactly("decline #1 ALREADY_ENDED"); }
+    for (WorkerFixture lost :
+        List.of(
+            WorkerFixture.running().lost(1).completed(1),
+            WorkerFixture.running().completed(1).lost(1))) {
+      assertThat(lost.after(OpenAttempt.CHECK_PAUSE).lines()).contains("check #1");
+      assertThat(lost.after(OpenAttempt.CHECK_PAUSE).lines()).contains("check #1");
+      assertThat(lost.cancelled(1).worker.isIdle()).isTrue();
+      assertThat(lost.award(1).lines()).containsExactly("decline #1 ALREADY_ENDED");
+    }
   }
 
   @Test
   void oldResultIsCheckedLessOften() {
-WorkerFixture lost = WorkerFixture.running().lost(1).completed(1).after(Duration.ofSeconds(80));
-assertThat(lost.after(Duration.ofSeconds(12)).lines()).doesNotContain("check #1");
-assertThat(lost.after(Duration.ofSeconds(1)).lines()).contains("check #1");
+    WorkerFixture lost = WorkerFixture.running().lost(1).completed(1).after(Duration.ofSeconds(80));
+    assertThat(lost.after(Duration.ofSeconds(12)).lines()).doesNotContain("check #1");
+    assertThat(lost.after(Duration.ofSeconds(1)).lines()).contains("check #1");
   }
 
   @Test
   void resultOfAConnectedRequesterIsNotChecked() {
-WorkerFixture back = WorkerFixture.running().lost(1).completed(1).award(1);
-assertThat(back.after(OpenAttempt.CHECK_PAUSE).lines()).doesNotContain("check #1");
+    WorkerFixture back = WorkerFixture.running().lost(1).completed(1).award(1);
+    assertThat(back.after(OpenAttempt.CHECK_PAUSE).lines()).doesNotContain("check #1");
   }
 
   // Results
@@ -247,7 +254,7 @@ assertThat(back.after(OpenAttempt.CHECK_PAUSE).lines()).doesNotContain("check #1
     assertThat(fixture.cancelled(1).effects()).isEmpty();
     assertThat(fixture.lost(1).effects()).isEmpty();
     assertThat(fixture.acknowledged(1).effects()).isEmpty();
-    
+
     assertThat(fixture.after(Duration.ofDays(1)).effects()).isEmpty();
     assertThat(fixture.worker.nextDeadline()).isEmpty();
   }

@@ -63,7 +63,9 @@ class WorkerSpillTest {
     WorkerFixture fixture = spilling(100).lost(1).completed(1);
     for (int seconds : List.of(2, 4, 8, 16, 32, 60, 60)) {
       notStored(fixture);
-      assertThat(fixture.after(Duration.ofSeconds(seconds).minusMillis(1)).lines()).isSubsetOf("check #1"); assertThat(fixture.after(Duration.ofMillis(1)).lines()).containsExactly("store #1");
+      assertThat(fixture.after(Duration.ofSeconds(seconds).minusMillis(1)).lines())
+          .isSubsetOf("check #1");
+      assertThat(fixture.after(Duration.ofMillis(1)).lines()).containsExactly("store #1");
     }
     assertThat(stored(fixture, 1).stop().lines()).isEmpty();
   }
@@ -112,7 +114,7 @@ class WorkerSpillTest {
     Duration retention = WorkerFixture.withSlots(1).config.resultRetention();
     WorkerFixture fixture = reborn(10, found(1, START.minus(retention).plusSeconds(5)));
     assertThat(fixture.whenDue().lines()).containsExactly("check #1");
-assertThat(fixture.worker.nextDeadline()).contains(START.plusSeconds(5));
+    assertThat(fixture.worker.nextDeadline()).contains(START.plusSeconds(5));
     assertThat(fixture.whenDue().lines()).containsExactly("delete #1");
     WorkerFixture late = reborn(10, found(1, START.minus(retention)));
     assertThat(late.lines()).containsExactly("delete #1");
@@ -123,7 +125,7 @@ assertThat(fixture.worker.nextDeadline()).contains(START.plusSeconds(5));
   void clockThatWasSetBackKeepsNoResultForLonger() {
     Duration retention = WorkerFixture.withSlots(1).config.resultRetention();
     WorkerFixture fixture = reborn(10, found(1, START.plus(Duration.ofDays(400))));
-fixture.after(retention.minusSeconds(1));
+    fixture.after(retention.minusSeconds(1));
     assertThat(fixture.worker.nextDeadline()).contains(START.plus(retention));
   }
 
@@ -181,7 +183,7 @@ fixture.after(retention.minusSeconds(1));
     WorkerFixture fixture = stored();
     fixture.after(fixture.config.resultRetention());
 
-assertThat(fixture.lines()).containsExactly("check #1", "delete #1");
+    assertThat(fixture.lines()).containsExactly("check #1", "delete #1");
     assertThat(fixture.reports())
         .contains(new WorkerReport.ResultExpired(fixture.assignment(1, 1)));
   }

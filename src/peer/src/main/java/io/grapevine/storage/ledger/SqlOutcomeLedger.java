@@ -154,8 +154,6 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
     queue.add(new Received(envelope, receivedAt));
   }
 
-
-
   private static int heapSize(OutcomeEnvelope envelope) {
     return envelope.signed().heapSize() + OUTCOME_BYTES * envelope.outcomes().size();
   }

@@ -346,6 +346,7 @@ class PeerCoordinationWorkerTest {
         Duration.ofSeconds(5),
         null,
         false,
-        1, Map.of());
+        1,
+        Map.of());
   }
 }

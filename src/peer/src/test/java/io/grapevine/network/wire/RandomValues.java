@@ -281,7 +281,9 @@ public final class RandomValues {
         random.nextBoolean() ? null : ascii(1, 128),
         random.nextBoolean(),
         random.nextBoolean(),
-        0, random.nextLong(1L << 33), Map.of("tenant", "t" + random.nextInt(9)));
+        0,
+        random.nextLong(1L << 33),
+        Map.of("tenant", "t" + random.nextInt(9)));
   }
 
   private TraceParent trace() {

@@ -33,7 +33,7 @@ abstract class DatabaseContract {
       "INSERT INTO job_keys (name, fingerprint, job, client, submitted_at) VALUES (?, ?, ?, '', 0)";
   private static final String RENAME = "UPDATE job_keys SET name = ? WHERE name = ?";
   private static final String FIND = "SELECT name FROM job_keys WHERE name = ?";
-private static final String DELETE = "DELETE FROM job_keys WHERE name = ?";
+  private static final String DELETE = "DELETE FROM job_keys WHERE name = ?";
 
   private final Database database = Database.open(DatabaseConfig.of(url()));
 
@@ -313,20 +313,46 @@ private static final String DELETE = "DELETE FROM job_keys WHERE name = ?";
   }
 
   @Test
-  void deferredQueriesRunOnceAndBeforeTheNextStatement() { database.writer().submit(key("a")).join(); List<String> missing = new ArrayList<>();
-database.writer().submit(rows -> { for (String name : List.of("b", "c", "b", "d", "e", "a")) { rows.defer(FIND, () -> missing.add(name), name); }
-assertThat(rows.execute(RENAME, "e", "a")).isOne();
-rows.defer(FIND, () -> missing.add("f"), "f");
-assertThat(rows.query(FIND, (row, _) -> String.valueOf(row.getString(1)), "e")).containsExactly("e"); }).join();
-assertThat(missing).containsExactly("b", "c", "d", "e", "f");
+  void deferredQueriesRunOnceAndBeforeTheNextStatement() {
+    database.writer().submit(key("a")).join();
+    List<String> missing = new ArrayList<>();
+    database
+        .writer()
+        .submit(
+            rows -> {
+              for (String name : List.of("b", "c", "b", "d", "e", "a")) {
+                rows.defer(FIND, () -> missing.add(name), name);
+              }
+              assertThat(rows.execute(RENAME, "e", "a")).isOne();
+              rows.defer(FIND, () -> missing.add("f"), "f");
+              assertThat(rows.query(FIND, (row, _) -> String.valueOf(row.getString(1)), "e"))
+                  .containsExactly("e");
+            })
+        .join();
+    assertThat(missing).containsExactly("b", "c", "d", "e", "f");
   }
 
   @Test
-  void deferredQueryThatThrowsRollsItsWriteBackWhateverFollows() { database.writer().submit(key("a")).join();
-for (Write next : List.<Write>of(_ -> {}, key("b"), rows -> rows.execute(DELETE, "a"))) {
-var done = database.writer().submit(rows -> { rows.defer(FIND, () -> { throw new IllegalStateException("fenced"); }, "absent"); next.addTo(rows); });
-assertThatThrownBy(done::join).hasRootCauseMessage("fenced"); }
-database.writer().submit(key("c")).join(); assertThat(names()).containsExactly("a", "c");
+  void deferredQueryThatThrowsRollsItsWriteBackWhateverFollows() {
+    database.writer().submit(key("a")).join();
+    for (Write next : List.<Write>of(_ -> {}, key("b"), rows -> rows.execute(DELETE, "a"))) {
+      var done =
+          database
+              .writer()
+              .submit(
+                  rows -> {
+                    rows.defer(
+                        FIND,
+                        () -> {
+                          throw new IllegalStateException("fenced");
+                        },
+                        "absent");
+                    next.addTo(rows);
+                  });
+      assertThatThrownBy(done::join).hasRootCauseMessage("fenced");
+    }
+    database.writer().submit(key("c")).join();
+    assertThat(names()).containsExactly("a", "c");
   }
 
   private List<String> names() {

@@ -31,8 +31,8 @@ import org.springframework.util.unit.DataSize;
  *     429
  * @param outcomesKept outcomes in the ledger, at most 10 000 in memory; the oldest are removed
  *     first
- * @param keepAllOutcomes whether a peer that is only a worker subscribes to the outcomes and
- *     stores them, as a requester does
+ * @param keepAllOutcomes whether a peer that is only a worker subscribes to the outcomes and stores
+ *     them, as a requester does
  * @param drainLimit longest wait for running work when the peer stops
  * @param remoteTypes the only work types for peers that do not use this store, unless their
  *     invitations name types. It is meant for a network with a shared key
