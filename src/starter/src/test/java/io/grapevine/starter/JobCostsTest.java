@@ -39,6 +39,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -313,12 +314,14 @@ class JobCostsTest {
                     && CHANGES_JOBS.matcher((String) arguments[0]).find();
             Object answer = call(real, method, arguments);
             return answer instanceof PreparedStatement statement
-                ? around(statement, changesJobs)
+                ? around(statement, (String) arguments[0], changesJobs)
                 : answer;
           });
     }
 
-    private PreparedStatement around(PreparedStatement real, boolean changesJobs) {
+    private PreparedStatement around(PreparedStatement real, String sql, boolean changesJobs) {
+      // The writer sends queries ahead of a change in the same text. Their rows were only read.
+      AtomicLong queriesAhead = new AtomicLong();
       return proxy(
           PreparedStatement.class,
           (_, method, arguments) -> {
@@ -328,11 +331,15 @@ class JobCostsTest {
                 && answer instanceof Integer rows) {
               add(Cost.ROWS, rows);
             }
+            if (method.getName().equals("getMoreResults")) {
+              queriesAhead.decrementAndGet();
+            }
             if (!method.getName().startsWith("execute")) {
-              return changesJobs && answer instanceof ResultSet returned
+              return changesJobs && queriesAhead.get() == 0 && answer instanceof ResultSet returned
                   ? around(returned)
                   : answer;
             }
+            queriesAhead.set(sql.chars().filter(it -> it == ';').count());
             int statements = answer instanceof int[] batch ? batch.length : 1;
             add(Cost.ALL_STATEMENTS, statements);
             if (!changesJobs) {
