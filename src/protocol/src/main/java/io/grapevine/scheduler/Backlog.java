@@ -123,7 +123,9 @@ final class Backlog {
       if (lane.place == null) {
         lane.place = fairQueue.newPlace(lane.spec());
       }
-      fairQueue.add(lane.id, KindQueue.of(lane.spec(), Set.of()), lane.place, lane.waiting());
+      // Only the first job has waited at that place, so a live job need not wait for a whole claim.
+FairQueue.Place next = lane.grants.isEmpty() ? lane.place : fairQueue.newPlace(lane.spec());
+fairQueue.add(lane.id, KindQueue.of(lane.spec(), Set.of()), next, lane.waiting());
     } else {
       fairQueue.remove(lane.id);
       if (lane.grants.isEmpty()) {

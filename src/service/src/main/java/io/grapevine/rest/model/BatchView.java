@@ -60,7 +60,9 @@ public record BatchView(
     Outcome outcome = batch.outcome();
     Map<PeerId, Refusal> latest = new LinkedHashMap<>();
     refusals.forEach(refusal -> latest.put(refusal.worker(), refusal));
-    return new BatchView(
+    // A batch that is stopped early has items that never became jobs.
+int failed = outcome == null ? progress.failed() : progress.total() - progress.succeeded();
+return new BatchView(
         batch.id().toString(),
         batch.spec().type().name(),
         kind,
@@ -72,10 +74,7 @@ public record BatchView(
         Views.name(names, batch.requester()),
         batch.spec().client(),
         progress.total(),
-        progress.total() - progress.running() - progress.succeeded() - progress.failed(),
-        progress.running(),
-        progress.succeeded(),
-        progress.failed(),
+        progress.total() - progress.running() - progress.succeeded() - failed, progress.running(), progress.succeeded(), failed,
         leftOut,
         waitsFor,
         latest.values().stream().map(refusal -> RefusalView.of(refusal, names)).toList(),
