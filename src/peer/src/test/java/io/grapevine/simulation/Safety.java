@@ -503,7 +503,8 @@ final class Safety {
             .count();
     int needed =
         switch (failure.code()) {
-          case ATTEMPTS_EXHAUSTED -> job.spec().maxAttempts();
+          // The same code ends a job whose pause after a real failure would outlast its timeout.
+case ATTEMPTS_EXHAUSTED -> failure.detail().contains("The next retry may begin") ? 1 : job.spec().maxAttempts();
           case POSSIBLY_STARTED, WORK_FAILED -> 1;
           default -> 0;
         };
