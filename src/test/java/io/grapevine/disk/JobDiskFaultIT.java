@@ -9,7 +9,7 @@ import io.grapevine.disk.DiskFaults.Check;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Digest;
-import io.grapevine.work.JobContext;
+import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import java.io.IOException;
@@ -70,7 +70,7 @@ class JobDiskFaultIT {
     }
 
     @Override
-    public WorkResult run(JobContext job) {
+    public WorkResult run(WorkContext job) {
       STARTED.add(job.attempt());
       return new WorkResult(job.payload());
     }

@@ -8,8 +8,8 @@ import io.grapevine.job.message.Variant;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.service.GrapevineService;
-import io.grapevine.work.JobContext;
 import io.grapevine.work.ReadinessReporter;
+import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkResult;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -80,7 +80,7 @@ class LivenessIT {
     }
 
     @Override
-    public WorkResult run(JobContext job) {
+    public WorkResult run(WorkContext job) {
       return new WorkResult(job.payload());
     }
   }

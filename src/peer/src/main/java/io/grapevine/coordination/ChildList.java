@@ -238,8 +238,8 @@ public final class ChildList {
   }
 
   /**
-   * Appends an entry to a list, such as the {@linkplain io.grapevine.work.JobContext#output output}
-   * of a handler.
+   * Appends an entry to a list, such as the {@linkplain io.grapevine.work.WorkContext#output
+   * output} of a handler.
    */
   public static void write(Child child, OutputStream list) throws IOException {
     JobOptions options = child.options();

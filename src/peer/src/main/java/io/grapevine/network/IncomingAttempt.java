@@ -162,7 +162,8 @@ final class IncomingAttempt implements WorkStream.Receiver {
         report(new WorkerEvent.ResultAcknowledged(assignment));
         end();
       }
-      case WorkMessage.Cancel _ -> { restOfPayload.discard();
+      case WorkMessage.Cancel _ -> {
+        restOfPayload.discard();
         isSettled = true;
         report(new WorkerEvent.CancelReceived(assignment));
         end();

@@ -1,7 +1,5 @@
 package io.grapevine.network;
 
-import io.grapevine.job.WorkType;
-import java.util.Optional;
 import static io.grapevine.network.wire.WireFields.require;
 
 import io.grapevine.coordination.LiveJob;
@@ -16,6 +14,7 @@ import io.grapevine.job.LogPiece;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.TraceParent;
+import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.data.KeyedDigest;
@@ -29,6 +28,7 @@ import java.io.UncheckedIOException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -140,10 +140,13 @@ final class OutgoingAttempt implements WorkStream.Receiver {
     if (!over) {
       channel = owner.open(award, this, needsSideStream());
       if (!context.config().guests().mayDo(award.worker(), job.type())) {
-// The slot dates from a time when this worker had more rights.
-reportLast(new AttemptEvent.DialFailed(award.attempt(), context.config().guests().objectionTo(award.worker())));
-return; }
-channel.send(message());
+        // The slot dates from a time when this worker had more rights.
+        reportLast(
+            new AttemptEvent.DialFailed(
+                award.attempt(), context.config().guests().objectionTo(award.worker())));
+        return;
+      }
+      channel.send(message());
       isPayloadSent = false;
       sendPayloadIfDue();
     }
@@ -155,7 +158,8 @@ channel.send(message());
    * live job cannot spare that time.
    */
   private synchronized void sendPayloadIfDue() {
-    if (!over &&payload != null
+    if (!over
+        && payload != null
         && !isPayloadSent
         && !workerHasPayload
         && (channel().stream().wasAnswered() || job.isLive())) {
@@ -207,7 +211,7 @@ channel.send(message());
     if (workerHasPayload) {
       return;
     }
-    
+
     payload = new WorkMessage.Payload(content.mediaType(), content.size() - payloadOffset, trace);
     sendPayloadIfDue();
   }
@@ -369,9 +373,13 @@ channel.send(message());
       require(
           receipt.usage().resultSize() == digest.size() && receipt.result().equals(digest.finish()),
           "the result is not the one in the receipt");
-      Optional<WorkType> forbidden = context.config().guests().forbiddenChild(award.worker(), job.type(), content);
-if (forbidden.isPresent()) { refuseList(forbidden.get()); return; }
-synchronized (this) {
+      Optional<WorkType> forbidden =
+          context.config().guests().forbiddenChild(award.worker(), job.type(), content);
+      if (forbidden.isPresent()) {
+        refuseList(forbidden.get());
+        return;
+      }
+      synchronized (this) {
         delivered = true;
       }
       Duration slotFor = largeResult == null ? result.slotFor() : largeResult.slotFor();
@@ -406,11 +414,16 @@ synchronized (this) {
   }
 
   private void refuseList(WorkType child) {
-Failure refusal = Failure.permanent(FailureCode.WORK_FAILED, "The list of children was refused: its worker was not invited for the type %s.".formatted(child));
-report(new AttemptEvent.WorkFailed(award.attempt(), refusal, true, Duration.ZERO));
-abandon(AttemptEnd.INVALID_RESULT); }
+    Failure refusal =
+        Failure.permanent(
+            FailureCode.WORK_FAILED,
+            "The list of children was refused: its worker was not invited for the type %s."
+                .formatted(child));
+    report(new AttemptEvent.WorkFailed(award.attempt(), refusal, true, Duration.ZERO));
+    abandon(AttemptEnd.INVALID_RESULT);
+  }
 
-private Receipt receipt(WorkStream.Channel open) throws MalformedException {
+  private Receipt receipt(WorkStream.Channel open) throws MalformedException {
     Receipt receipt = open.receipts().get(job.id());
     if (receipt == null
         || !receipt.worker().equals(award.worker())

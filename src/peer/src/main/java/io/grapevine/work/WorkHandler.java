@@ -78,11 +78,12 @@ public interface WorkHandler {
    * java.net.Socket}: use a client that handles interrupts, such as {@link
    * java.net.http.HttpClient}, or set a time limit.
    *
-   * <p>Any exception that is not a {@link WorkException} counts as a crash: the failure names its
-   * class and message, and another worker may try.
+   * <p>Any exception that is not a {@link WorkFailedException} counts as a crash: the failure names
+   * its class and message, and another worker may try.
    *
-   * @throws WorkException if the work cannot be done; it says whether another worker might succeed
+   * @throws WorkFailedException if the work cannot be done; it says whether another worker might
+   *     succeed
    * @throws InterruptedException if the run was interrupted; do not catch it
    */
-  WorkResult run(JobContext job) throws InterruptedException;
+  WorkResult run(WorkContext job) throws InterruptedException;
 }

@@ -5,7 +5,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** The result of a job. */
 public record WorkResult(Content content) {
-  /** The result is what the handler wrote to {@link JobContext#output}. */
+  /** The result is what the handler wrote to {@link WorkContext#output}. */
   public static final WorkResult WRITTEN = of("application/octet-stream", new byte[0]);
 
   /** Any bytes. The array must not be changed afterwards. */

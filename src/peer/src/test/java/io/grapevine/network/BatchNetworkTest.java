@@ -9,7 +9,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.echo.EchoHandler;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -99,7 +99,7 @@ class BatchNetworkTest {
         new ScriptedEcho(
             echo,
             _ -> {
-              throw WorkException.unreachable("this worker reaches nothing");
+              throw WorkFailedException.unreachable("this worker reaches nothing");
             });
     try (TestPeer broken = BatchClient.worker(failing, SLOTS);
         TestPeer sound = BatchClient.worker(echo, SLOTS);

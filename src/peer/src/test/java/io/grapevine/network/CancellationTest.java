@@ -18,7 +18,7 @@ import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
-import io.grapevine.work.JobContext;
+import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
@@ -192,7 +192,7 @@ class CancellationTest {
     }
 
     @Override
-    public WorkResult run(JobContext job) throws InterruptedException {
+    public WorkResult run(WorkContext job) throws InterruptedException {
       begun.incrementAndGet();
       try {
         if (new String(job.payload().bytes().array(), UTF_8).equals(COMPUTES)) {

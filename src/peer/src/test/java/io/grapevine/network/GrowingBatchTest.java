@@ -15,8 +15,8 @@ import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
 import io.grapevine.work.BatchPlanner;
-import io.grapevine.work.JobContext;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
@@ -57,10 +57,10 @@ class GrowingBatchTest {
     }
 
     @Override
-    public WorkResult run(JobContext job) {
+    public WorkResult run(WorkContext job) {
       int number = job.payloadAs(Integer.class);
       if (number == 3) {
-        throw WorkException.permanent("bad luck");
+        throw WorkFailedException.permanent("bad luck");
       }
       return WorkResult.json(List.of(2 * number, 2 * number + 1, 1));
     }

@@ -15,8 +15,8 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
-import io.grapevine.work.JobContext;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
@@ -52,7 +52,7 @@ class LiveJobTest {
 
   /** What a worker does with a job. */
   private interface Script {
-    WorkResult run(JobContext job) throws Exception;
+    WorkResult run(WorkContext job) throws Exception;
   }
 
   @BeforeEach
@@ -137,7 +137,7 @@ class LiveJobTest {
     Script script =
         job -> {
           if (runs.incrementAndGet() == 1) {
-            throw WorkException.retryable("out of memory");
+            throw WorkFailedException.retryable("out of memory");
           }
           say(job.output("text/plain"), "hello");
           return WorkResult.WRITTEN;
@@ -157,7 +157,7 @@ class LiveJobTest {
         job -> {
           runs.incrementAndGet();
           say(job.output("text/plain"), "hel");
-          throw WorkException.retryable("out of memory");
+          throw WorkFailedException.retryable("out of memory");
         };
     worker(script);
     worker(script);
@@ -264,7 +264,7 @@ class LiveJobTest {
     }
 
     @Override
-    public WorkResult run(JobContext job) throws InterruptedException {
+    public WorkResult run(WorkContext job) throws InterruptedException {
       try {
         return script.run(job);
       } catch (InterruptedException | RuntimeException asItIs) {

@@ -14,8 +14,8 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
-import io.grapevine.work.JobContext;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
@@ -122,10 +122,10 @@ class RetryTest {
     }
 
     @Override
-    public WorkResult run(JobContext job) {
+    public WorkResult run(WorkContext job) {
       calls.add(System.nanoTime());
       if (calls.size() == 1) {
-        throw WorkException.retryable("503, come back later").after(RETRY_AFTER);
+        throw WorkFailedException.retryable("503, come back later").after(RETRY_AFTER);
       }
       return new WorkResult(job.payload());
     }

@@ -1,7 +1,7 @@
 package io.grapevine.network;
 
 import io.grapevine.job.WorkType;
-import io.grapevine.work.JobContext;
+import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.echo.EchoHandler;
@@ -11,7 +11,7 @@ record ScriptedEcho(EchoHandler echo, Work work) implements WorkHandler {
 
   /** Runs one job or item. */
   interface Work {
-    WorkResult run(JobContext job) throws InterruptedException;
+    WorkResult run(WorkContext job) throws InterruptedException;
   }
 
   @Override
@@ -40,7 +40,7 @@ record ScriptedEcho(EchoHandler echo, Work work) implements WorkHandler {
   }
 
   @Override
-  public WorkResult run(JobContext job) throws InterruptedException {
+  public WorkResult run(WorkContext job) throws InterruptedException {
     return work.run(job);
   }
 }

@@ -21,8 +21,8 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
-import io.grapevine.work.JobContext;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.echo.EchoHandler;
 import io.grapevine.work.runner.HandlerCatalog;
@@ -123,10 +123,10 @@ class SickPeersTest {
     assertThat(runs).containsExactly(1);
   }
 
-  private WorkResult work(JobContext job) {
+  private WorkResult work(WorkContext job) {
     runs.add(job.attempt().number());
     if (defersOnce && runs.size() == 1) {
-      throw WorkException.deferred("not yet");
+      throw WorkFailedException.deferred("not yet");
     }
     return new WorkResult(JobSamples.content("x".repeat(10_000)));
   }

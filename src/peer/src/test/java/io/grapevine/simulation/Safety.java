@@ -504,7 +504,8 @@ final class Safety {
     int needed =
         switch (failure.code()) {
           // The same code ends a job whose pause after a real failure would outlast its timeout.
-case ATTEMPTS_EXHAUSTED -> failure.detail().contains("The next retry may begin") ? 1 : job.spec().maxAttempts();
+          case ATTEMPTS_EXHAUSTED ->
+              failure.detail().contains("The next retry may begin") ? 1 : job.spec().maxAttempts();
           case POSSIBLY_STARTED, WORK_FAILED -> 1;
           default -> 0;
         };

@@ -11,7 +11,7 @@ import java.time.Duration;
 /** A run without a runner, for tests of handlers. */
 public record TestContext(
     Content payload, Duration timeLeft, ByteArrayOutputStream written, StringWriter logged)
-    implements JobContext {
+    implements WorkContext {
   /** With an empty log. */
   public TestContext(Content payload, Duration timeLeft, ByteArrayOutputStream written) {
     this(payload, timeLeft, written, new StringWriter());

@@ -74,6 +74,4 @@ public interface NetworkMembers {
    * @throws MembershipException if this peer is still a member
    */
   void leave() throws MembershipException;
-
-  
 }

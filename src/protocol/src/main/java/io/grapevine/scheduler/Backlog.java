@@ -124,8 +124,8 @@ final class Backlog {
         lane.place = fairQueue.newPlace(lane.spec());
       }
       // Only the first job has waited at that place, so a live job need not wait for a whole claim.
-FairQueue.Place next = lane.grants.isEmpty() ? lane.place : fairQueue.newPlace(lane.spec());
-fairQueue.add(lane.id, KindQueue.of(lane.spec(), Set.of()), next, lane.waiting());
+      FairQueue.Place next = lane.grants.isEmpty() ? lane.place : fairQueue.newPlace(lane.spec());
+      fairQueue.add(lane.id, KindQueue.of(lane.spec(), Set.of()), next, lane.waiting());
     } else {
       fairQueue.remove(lane.id);
       if (lane.grants.isEmpty()) {

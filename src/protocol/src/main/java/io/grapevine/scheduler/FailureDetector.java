@@ -256,7 +256,7 @@ final class FailureDetector {
     }
     Instant end = min(start, now()).plus(limit);
     // A handler may be overdue, and must not run twice because of one broken connection.
-return spec.isPlain() ? max(end, heardAt.plus(config.lease())) : end;
+    return spec.isPlain() ? max(end, heardAt.plus(config.lease())) : end;
   }
 
   // Silence

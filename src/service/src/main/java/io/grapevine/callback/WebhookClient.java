@@ -7,7 +7,7 @@ import com.standardwebhooks.exceptions.EmptyWebhookSecretException;
 import com.standardwebhooks.exceptions.WebhookSigningException;
 import io.grapevine.job.Job;
 import io.grapevine.job.Outcome;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.http.BoundedHttpClient;
 import io.grapevine.work.http.ExchangeTimeoutException;
 import io.grapevine.work.http.HttpUrl;
@@ -90,7 +90,7 @@ public final class WebhookClient implements AutoCloseable {
       HttpUrl target = HttpUrl.parse(url);
       return addresses.refusal(
           target.host(), target.port(), System.nanoTime() + CHECK_LIMIT.toNanos());
-    } catch (WorkException malformed) {
+    } catch (WorkFailedException malformed) {
       return Optional.of(String.valueOf(malformed.getMessage()));
     }
   }
@@ -105,7 +105,7 @@ public final class WebhookClient implements AutoCloseable {
       List<InetAddress> allowed = addresses.of(url.host(), url.port(), url.host(), deadline);
       Duration left = Duration.ofNanos(deadline - System.nanoTime());
       return http.exchange(url, allowed, request(url, job), left, this::result);
-    } catch (WorkException unreachable) {
+    } catch (WorkFailedException unreachable) {
       return failed("The receiver was not called: " + unreachable.getMessage());
     } catch (UncheckedIOException
         | EmptyWebhookSecretException

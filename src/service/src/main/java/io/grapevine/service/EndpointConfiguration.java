@@ -6,7 +6,7 @@ import io.grapevine.service.settings.HttpProperties;
 import io.grapevine.service.settings.ProcessProperties;
 import io.grapevine.starter.HandlerSource;
 import io.grapevine.starter.settings.StartupException;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.command.CommandHandler;
 import io.grapevine.work.http.BoundedHttpClient;
 import io.grapevine.work.http.EndpointSlots;
@@ -87,7 +87,7 @@ class EndpointConfiguration {
   private static HttpUrl url(String setting, @Nullable String text) {
     try {
       return HttpUrl.parse(text == null ? "" : text);
-    } catch (WorkException malformed) {
+    } catch (WorkFailedException malformed) {
       throw new StartupException(
           "%s needs an http or https URL such as http://127.0.0.1:9000/work, without a user name; keys belong in %s.headers"
               .formatted(setting, setting));

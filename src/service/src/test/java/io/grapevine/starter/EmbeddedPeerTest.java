@@ -19,8 +19,8 @@ import io.grapevine.network.membership.Membership;
 import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.settings.StartupException;
 import io.grapevine.storage.sql.TestPostgres;
-import io.grapevine.work.JobContext;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import java.net.URI;
@@ -100,10 +100,10 @@ class EmbeddedPeerTest {
     }
 
     @Override
-    public WorkResult run(JobContext job) {
+    public WorkResult run(WorkContext job) {
       String name = job.payloadAs(Name.class).first();
       if (name.isEmpty()) {
-        throw WorkException.badInput("the name is empty");
+        throw WorkFailedException.badInput("the name is empty");
       }
       JobId echo = jobs.submit("echo", new Greeting("Hello, " + name));
       return WorkResult.json(jobs.result(echo).join().as(Greeting.class));

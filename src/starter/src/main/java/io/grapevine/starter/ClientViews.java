@@ -15,6 +15,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Job;
 import io.grapevine.job.Outcome;
+import io.grapevine.work.WorkContext;
 import java.io.InputStream;
 import java.time.Duration;
 import java.time.Instant;
@@ -148,7 +149,7 @@ final class ClientViews {
     }
   }
 
-  record Context(String type, io.grapevine.work.JobContext job) implements JobContext {
+  record Context(String type, WorkContext job) implements JobContext {
     @Override
     public Map<String, String> labels() {
       return job.labels();

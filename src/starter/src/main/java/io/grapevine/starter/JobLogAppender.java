@@ -47,7 +47,8 @@ final class JobLogAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
 
   private String format(ILoggingEvent event) {
     OutputStreamAppender<ILoggingEvent> own =
-        firstWithEncoder(((LoggerContext) getContext()).getLogger(Logger.ROOT_LOGGER_NAME), event); if (own == null || own.getFilterChainDecision(event) == FilterReply.DENY) {
+        firstWithEncoder(((LoggerContext) getContext()).getLogger(Logger.ROOT_LOGGER_NAME), event);
+    if (own == null || own.getFilterChainDecision(event) == FilterReply.DENY) {
       return "";
     }
     Charset charset =
@@ -63,7 +64,9 @@ final class JobLogAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
       var found =
           switch (appenders.next()) {
             case OutputStreamAppender<ILoggingEvent> it when it.isStarted() -> it;
-            case AsyncAppenderBase<ILoggingEvent> it when it.getFilterChainDecision(event) != FilterReply.DENY -> firstWithEncoder(it, event);
+            case AsyncAppenderBase<ILoggingEvent> it
+                when it.getFilterChainDecision(event) != FilterReply.DENY ->
+                firstWithEncoder(it, event);
             default -> null;
           };
       if (found != null) {

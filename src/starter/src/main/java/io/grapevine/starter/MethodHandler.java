@@ -26,6 +26,8 @@ import io.grapevine.job.selection.Requirements;
 import io.grapevine.limits.Comparables;
 import io.grapevine.starter.settings.JobProperties;
 import io.grapevine.starter.settings.StartupException;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import java.io.IOException;
@@ -124,8 +126,8 @@ final class MethodHandler implements WorkHandler {
         declared.maxAttempts() <= maxAttempts,
         "its maxAttempts is above grapevine.jobs.max-attempts");
     require(
-        !payloads.contains(io.grapevine.work.JobContext.class),
-        "its JobContext must be that of io.grapevine.client");
+        !payloads.contains(WorkContext.class),
+        "its context must be the JobContext of io.grapevine.client");
     this.beanName = beanName;
     this.method = method;
     this.type = new WorkType(declared.value());
@@ -256,7 +258,7 @@ final class MethodHandler implements WorkHandler {
   }
 
   @Override
-  public WorkResult run(io.grapevine.work.JobContext job) {
+  public WorkResult run(WorkContext job) {
     // With a tool that reloads classes, this is not the loader of Grapevine's. The runner resets
     // it.
     Thread.currentThread().setContextClassLoader(method.getDeclaringClass().getClassLoader());
@@ -264,8 +266,10 @@ final class MethodHandler implements WorkHandler {
     MDC.put("jobType", type.name());
     try {
       Object returned = intercept(new ClientViews.Context(type.name(), job), interceptors.get());
-      Thread.interrupted(); // The method is done, so an interrupt that it has ignored must not spoil its result.
-return returned instanceof FanOut list
+      Thread
+          .interrupted(); // The method is done, so an interrupt that it has ignored must not spoil
+      // its result.
+      return returned instanceof FanOut list
           ? write(list, job.output(ListTypes.CHILDREN))
           : resultOf(returned);
     } catch (InvocationTargetException thrown) {
@@ -353,7 +357,7 @@ return returned instanceof FanOut list
     }
   }
 
-  private RuntimeException failure(Throwable thrown, io.grapevine.work.JobContext job) {
+  private RuntimeException failure(Throwable thrown, WorkContext job) {
     Failure failure =
         switch (thrown) {
           case WorkException it ->
@@ -364,14 +368,14 @@ return returned instanceof FanOut list
                   String.valueOf(it.getMessage()),
                   it.kind() != WorkException.Kind.PERMANENT,
                   it.pause());
-          case io.grapevine.work.WorkException it -> it.failure();
+          case WorkFailedException it -> it.failure();
           default -> Failure.transientFailure(FailureCode.WORK_FAILED, thrown.toString());
         };
     if (failure.code().isLimit() || job.isCancelled()) {
-      return new io.grapevine.work.WorkException(failure);
+      return new WorkFailedException(failure);
     }
     LOG.warn("Attempt {} of type {} has failed", job.attempt(), type, thrown);
-    return new io.grapevine.work.WorkException(failure.with(stackTrace(thrown)));
+    return new WorkFailedException(failure.with(stackTrace(thrown)));
   }
 
   /** Keeps the first frames of each cause, and all those in the package of the handler. */

@@ -413,7 +413,7 @@ class JobHandlerTest {
         import io.grapevine.work.*;
         public class Plugin implements WorkHandler {
           public io.grapevine.job.WorkType type() { return new io.grapevine.job.WorkType("plugin"); }
-          public WorkResult run(JobContext job) { return WorkResult.json(hasOwnLoader()); }
+          public WorkResult run(WorkContext job) { return WorkResult.json(hasOwnLoader()); }
           @io.grapevine.client.JobHandler("method")
           boolean hasOwnLoader() {
             return Thread.currentThread().getContextClassLoader() == Plugin.class.getClassLoader();

@@ -8,10 +8,10 @@ import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
-import io.grapevine.work.JobContext;
 import io.grapevine.work.PayloadInspector;
 import io.grapevine.work.ReadinessReporter;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.http.BoundedHttpClient;
 import io.grapevine.work.http.HttpUrl;
@@ -228,7 +228,7 @@ public final class InferenceHandler implements ReadinessReporter, PayloadInspect
   }
 
   @Override
-  public WorkResult run(JobContext job) throws InterruptedException {
+  public WorkResult run(WorkContext job) throws InterruptedException {
     ModelRequest request = ModelRequest.of(job.payloadTree());
     if (request.call().kind() == ModelCall.Kind.LOOKUP) {
       return new ServerCall(find(request), request, job, maxAnswerSize).answer();
@@ -251,6 +251,6 @@ public final class InferenceHandler implements ReadinessReporter, PayloadInspect
   private Candidate find(ModelRequest request) {
     return candidates(request.model(), request.conversation())
         .min(Candidate.BEST_FIRST)
-        .orElseThrow(() -> WorkException.deferred("no server here has " + request.model()));
+        .orElseThrow(() -> WorkFailedException.deferred("no server here has " + request.model()));
   }
 }

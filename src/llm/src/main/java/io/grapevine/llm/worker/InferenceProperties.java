@@ -3,7 +3,7 @@ package io.grapevine.llm.worker;
 import io.grapevine.job.message.Variant;
 import io.grapevine.starter.settings.Bounds;
 import io.grapevine.starter.settings.StartupException;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.http.HttpUrl;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -55,7 +55,7 @@ public record InferenceProperties(
     for (String server : servers) {
       try {
         urls.add(HttpUrl.parse(server));
-      } catch (WorkException malformed) {
+      } catch (WorkFailedException malformed) {
         throw new StartupException(
             "grapevine.inference.servers needs http or https URLs such as http://127.0.0.1:11434: "
                 + malformed.getMessage());

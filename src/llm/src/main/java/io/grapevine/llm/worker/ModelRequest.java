@@ -3,7 +3,7 @@ package io.grapevine.llm.worker;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.job.Content;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkFailedException;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +32,7 @@ record ModelRequest(String url, ObjectNode body, String model, String conversati
   /**
    * Reads a payload that satisfies the schema.
    *
-   * @throws WorkException (permanent) if it names no model, or an image or a tool at another
+   * @throws WorkFailedException (permanent) if it names no model, or an image or a tool at another
    *     address: the model server would call it, even in a private network
    */
   static ModelRequest of(JsonNode payload) {
@@ -43,11 +43,11 @@ record ModelRequest(String url, ObjectNode body, String model, String conversati
             .map(member -> body.path(member).stringValue(""))
             .filter(name -> !name.isEmpty())
             .findFirst()
-            .orElseThrow(() -> WorkException.badInput("the request has no 'model'"));
+            .orElseThrow(() -> WorkFailedException.badInput("the request has no 'model'"));
     if (body.has("mcp_servers")
         || Stream.of("messages", "input", "system", "tools", "query", "documents")
             .anyMatch(member -> hasRemotePart(body.path(member)))) {
-      throw WorkException.badInput(
+      throw WorkFailedException.badInput(
           "workers call no other addresses for a request; send images as data: URLs");
     }
     return new ModelRequest(
@@ -79,7 +79,7 @@ record ModelRequest(String url, ObjectNode body, String model, String conversati
   /**
    * The body for a server.
    *
-   * @throws WorkException (permanent) if the file of a form is not in Base64
+   * @throws WorkFailedException (permanent) if the file of a form is not in Base64
    */
   HttpEntity bodyFor(Candidate server) {
     // Ollama reads names in any case, and the last one counts.
@@ -120,7 +120,7 @@ record ModelRequest(String url, ObjectNode body, String model, String conversati
       byte[] data = Base64.getDecoder().decode(file.path("data").stringValue(""));
       return form.addBinaryBody("file", data, ContentType.DEFAULT_BINARY, name).build();
     } catch (IllegalArgumentException malformed) {
-      throw WorkException.badInput("the data of the file is not in Base64");
+      throw WorkFailedException.badInput("the data of the file is not in Base64");
     }
   }
 

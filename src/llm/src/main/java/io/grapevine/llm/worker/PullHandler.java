@@ -5,9 +5,9 @@ import io.grapevine.job.message.Variant;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
-import io.grapevine.work.JobContext;
 import io.grapevine.work.ReadinessReporter;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.http.BoundedHttpClient;
 import io.grapevine.work.http.Responses;
@@ -90,26 +90,29 @@ public record PullHandler(
   }
 
   @Override
-  public WorkResult run(JobContext job) throws InterruptedException {
+  public WorkResult run(WorkContext job) throws InterruptedException {
     ServerClient ollama =
-        models.ollama().filter(_ -> isAllowed).orElseThrow(() -> WorkException.retryable(REFUSAL));
+        models
+            .ollama()
+            .filter(_ -> isAllowed)
+            .orElseThrow(() -> WorkFailedException.retryable(REFUSAL));
     JsonNode request =
         JsonMapper.shared().createObjectNode().set("model", job.payloadTree().path("model"));
     try {
       StringEntity body = new StringEntity(request.toString(), ContentType.APPLICATION_JSON);
       JsonNode last = ollama.send("/api/pull", body, job.timeLeft(), answer -> follow(answer, job));
       if (!last.path("status").stringValue("").equals("success")) {
-        throw WorkException.permanent(
+        throw WorkFailedException.permanent(
             "Ollama: " + last.path("error").stringValue("ended too early"));
       }
       return WorkResult.json(request);
     } catch (IOException fault) {
-      throw WorkException.retryable("Ollama " + BoundedHttpClient.describe(fault));
+      throw WorkFailedException.retryable("Ollama " + BoundedHttpClient.describe(fault));
     }
   }
 
   /** Reports each line as progress, and returns the last one. */
-  private static JsonNode follow(ClassicHttpResponse answer, JobContext job) throws IOException {
+  private static JsonNode follow(ClassicHttpResponse answer, WorkContext job) throws IOException {
     InputStream lines = new BufferedInputStream(Responses.content(answer));
     JsonNode last = JsonMapper.shared().missingNode();
     for (String line = ServerCall.line(lines); line != null; line = ServerCall.line(lines)) {

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.job.Failure;
 import io.grapevine.job.data.LineSeparators;
-import io.grapevine.work.JobContext;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.http.BodyTooLargeException;
 import io.grapevine.work.http.BoundedHttpClient;
@@ -61,7 +61,7 @@ final class ServerCall {
 
   private final Candidate server;
   private final ModelRequest request;
-  private final JobContext job;
+  private final WorkContext job;
   private final int maxAnswerSize;
   private final @Nullable OllamaAnswer translation;
   private final LineSeparators separators = new LineSeparators();
@@ -71,7 +71,7 @@ final class ServerCall {
   /**
    * @param maxAnswerSize most bytes of an answer that is not streamed
    */
-  ServerCall(Candidate server, ModelRequest request, JobContext job, int maxAnswerSize) {
+  ServerCall(Candidate server, ModelRequest request, WorkContext job, int maxAnswerSize) {
     this.server = server;
     this.request = request;
     this.job = job;
@@ -92,18 +92,18 @@ final class ServerCall {
           server.server().client().send(sent.url(), body, job.timeLeft(), this::read);
       return whole.isPresent() ? result(whole.get()) : WorkResult.WRITTEN;
     } catch (BodyTooLargeException tooLarge) {
-      throw WorkException.permanent("the model server: " + tooLarge.getMessage());
+      throw WorkFailedException.permanent("the model server: " + tooLarge.getMessage());
     } catch (AnswerErrorException failed) {
       throw lasting("the model server failed: " + failed.getMessage());
     } catch (ServerClient.HangException silent) {
-      throw WorkException.retryable("the model server has stopped answering");
+      throw WorkFailedException.retryable("the model server has stopped answering");
     } catch (IOException fault) {
       server.server().watch().failed();
       String detail = "the model server " + BoundedHttpClient.describe(fault);
       // Such a server has done nothing, and may be back soon.
       throw fault instanceof ConnectException
-          ? WorkException.deferred(detail)
-          : WorkException.retryable(detail);
+          ? WorkFailedException.deferred(detail)
+          : WorkFailedException.retryable(detail);
     }
   }
 
@@ -213,9 +213,9 @@ final class ServerCall {
           ? new WorkResult(response.content())
           : WorkResult.json(translation.whole(answer));
     } catch (JacksonException notJson) {
-      throw WorkException.retryable("the model server sent no JSON");
+      throw WorkFailedException.retryable("the model server sent no JSON");
     } catch (IOException unusable) {
-      throw WorkException.retryable("the model server: " + unusable.getMessage());
+      throw WorkFailedException.retryable("the model server: " + unusable.getMessage());
     }
   }
 
@@ -224,11 +224,11 @@ final class ServerCall {
   }
 
   /** The same request would fail here again, so only other machines get it. A batch has time. */
-  private WorkException lasting(String detail) {
-    return WorkException.unreachable(detail).after(Failure.MAX_RETRY_AFTER);
+  private WorkFailedException lasting(String detail) {
+    return WorkFailedException.unreachable(detail).after(Failure.MAX_RETRY_AFTER);
   }
 
-  private WorkException failure(EndpointResponse response) {
+  private WorkFailedException failure(EndpointResponse response) {
     if (KEY_REFUSED.contains(response.status())) {
       // The text may quote the key.
       return lasting(
@@ -241,7 +241,7 @@ final class ServerCall {
       return lasting("its model server does not have this call; another kind of server may");
     }
     if (!response.isRetryable()) {
-      return WorkException.badInput(message(body));
+      return WorkFailedException.badInput(message(body));
     }
     String detail = "the model server answered %s: %s".formatted(response.status(), message(body));
     return response.isLimit() || response.status() == 503

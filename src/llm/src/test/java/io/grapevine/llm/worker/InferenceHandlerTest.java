@@ -14,10 +14,10 @@ import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.testing.Runners;
-import io.grapevine.work.JobContext;
 import io.grapevine.work.Runs;
 import io.grapevine.work.TestContext;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.http.BoundedHttpClient;
 import io.grapevine.work.http.HttpUrl;
@@ -98,9 +98,9 @@ class InferenceHandlerTest {
     return new Requirements(List.of(new Requirement("model", Comparison.EQUALS, model)), List.of());
   }
 
-  private Failure failure(JobContext job) {
+  private Failure failure(WorkContext job) {
     InferenceHandler handler = handler(server);
-    return catchThrowableOfType(WorkException.class, () -> handler.run(job)).failure();
+    return catchThrowableOfType(WorkFailedException.class, () -> handler.run(job)).failure();
   }
 
   @Test
@@ -313,7 +313,7 @@ class InferenceHandlerTest {
       server.answer("/v1/models", 503, Map.of(), "").answer(CHAT, 503, Map.of(), "");
     }
     Failure failure =
-        catchThrowableOfType(WorkException.class, () -> handler.run(streamed())).failure();
+        catchThrowableOfType(WorkFailedException.class, () -> handler.run(streamed())).failure();
     assertThat(failure.retryable()).isTrue();
     assertThat(handler.readiness(wanted("m")).obstacle()).contains("no model server");
     assertThat(handler.models()).isEmpty();
@@ -449,9 +449,9 @@ class InferenceHandlerTest {
             end.await();
           });
       second.json(CHAT, "{}");
-      CompletableFuture<WorkException> first =
+      CompletableFuture<WorkFailedException> first =
           CompletableFuture.supplyAsync(
-              () -> catchThrowableOfType(WorkException.class, () -> handler.run(streamed())));
+              () -> catchThrowableOfType(WorkFailedException.class, () -> handler.run(streamed())));
       busy.await();
       assertThat(handler.run(job(CHAT, "{'model':'m'}")).content().size()).isEqualTo(2);
       end.countDown();

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkFailedException;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -20,7 +20,7 @@ class OllamaAnswerTest {
     try {
       return new OllamaAnswer(
           OllamaRequestTest.request(url, "{'model':'m','messages':[1],'prompt':'x'}"));
-    } catch (WorkException impossible) {
+    } catch (WorkFailedException impossible) {
       throw new AssertionError(impossible);
     }
   }

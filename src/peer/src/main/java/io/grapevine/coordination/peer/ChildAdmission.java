@@ -11,13 +11,10 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.WorkType;
-import io.grapevine.libp2p.peer.PeerId;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +26,6 @@ record ChildAdmission(
     RequestAdmission admission,
     SchedulerDriver scheduler,
     ScheduleGuard rights,
-    
     long maxTreeBytes)
     implements ChildPolicy {
   @Override
@@ -37,7 +33,7 @@ record ChildAdmission(
     if (parent.spec().isBatch()) {
       return Optional.empty(); // Its submission was checked with all items.
     }
-    
+
     if (child.isLast() && catalog().inspectsPayloads(child.type())) {
       return Optional.of(
           "cannot be a last step, because a payload of %s has requirements or secrets"

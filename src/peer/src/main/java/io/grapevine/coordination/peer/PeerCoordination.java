@@ -66,7 +66,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -529,10 +528,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
             .isPresent();
   }
 
-  /**
-   * The rules by which the store makes children at this peer.
-   
-   */
+  /** The rules by which the store makes children at this peer. */
   public ChildPolicy childPolicy(ScheduleGuard rights) {
     return new ChildAdmission(
         this, admission, scheduler, rights, components.bounds().limits().client().bytes());

@@ -14,7 +14,6 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.multiformats.MalformedException;
-import io.grapevine.job.Labels;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

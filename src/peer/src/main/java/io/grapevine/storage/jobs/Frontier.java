@@ -115,7 +115,8 @@ record Frontier(
     if (next.omission() != null) {
       return next.omission();
     }
-    if (next.key().length() > BatchPlan.Further.MAX_KEY_LENGTH || (long) state.total * plan.item(next.key()).length() > context.policy().maxTreeBytes()) {
+    if (next.key().length() > BatchPlan.Further.MAX_KEY_LENGTH
+        || (long) state.total * plan.item(next.key()).length() > context.policy().maxTreeBytes()) {
       return LeftOut.MEMORY;
     }
     if (distance > plan.growth().maxDepth()) {

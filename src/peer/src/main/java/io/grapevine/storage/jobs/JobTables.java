@@ -778,7 +778,12 @@ final class JobTables {
       case Scope.Jobs _ ->
           where.and(query.worker() == null ? "batch IS NULL AND parent IS NULL" : "batch IS NULL");
       case Scope.OldestFirst oldest ->
-          where.and(query.predecessor() == null ? "batch IS NULL AND parent IS NULL" : "parent IS NULL").andIfPresent("id > ?", oldest.after(), Columns::id);
+          where
+              .and(
+                  query.predecessor() == null
+                      ? "batch IS NULL AND parent IS NULL"
+                      : "parent IS NULL")
+              .andIfPresent("id > ?", oldest.after(), Columns::id);
       case Scope.Batches _ -> where.and("batch = id");
       case Scope.ChildrenOf(JobId parent) ->
           where.and(

@@ -205,8 +205,11 @@ final class Parent {
 
   private void advance() throws IOException {
     // A retry first takes over all earlier children, or the next retry would run those again.
-boolean mayStop = state.stop == null && (spec.options().retryOf() == null || (state.isChecked && state.made >= state.listed));
-if (mayStop && row.cancellation() != null) {
+    boolean mayStop =
+        state.stop == null
+            && (spec.options().retryOf() == null
+                || (state.isChecked && state.made >= state.listed));
+    if (mayStop && row.cancellation() != null) {
       state.stop =
           Failure.permanent(
               FailureCode.CANCELLED,
@@ -288,11 +291,14 @@ if (mayStop && row.cancellation() != null) {
     if (row.depth() > MAX_DEPTH) {
       throw new RefusedException("a tree has at most %s levels of children".formatted(MAX_DEPTH));
     }
-    ChildList entries = new ChildList(list, spec.type(), 0); long payloads = 0;
+    ChildList entries = new ChildList(list, spec.type(), 0);
+    long payloads = 0;
     try {
       for (Child child;
           state.listed <= BatchPlan.Growth.MAX_ITEMS && (child = entries.next()) != null; ) {
-        check(child); payloads += child.payload().size(); }
+        check(child);
+        payloads += child.payload().size();
+      }
     } catch (ChildList.MalformedListException malformed) {
       throw refusalOfEntry(String.valueOf(malformed.getMessage()));
     }
@@ -303,8 +309,8 @@ if (mayStop && row.cancellation() != null) {
     // An empty list counts too, or a chain of last steps would be free.
     int jobs = Math.max(1, state.listed);
     // The common members of a batch are copied into each item.
-long bytes = Math.max(list.size(), payloads);
-long maxBytes = context.policy().maxTreeBytes();
+    long bytes = Math.max(list.size(), payloads);
+    long maxBytes = context.policy().maxTreeBytes();
     RefusedException tooLarge =
         new RefusedException(
             "the lists of a tree have at most %s jobs and %s bytes"
@@ -314,7 +320,8 @@ long maxBytes = context.policy().maxTreeBytes();
             batch.addRequired(
                 sql("grow_tree"),
                 () -> tooLarge,
-                jobs, bytes,
+                jobs,
+                bytes,
                 Columns.id(row.root()),
                 BatchPlan.Growth.MAX_ITEMS - jobs,
                 maxBytes - bytes));

@@ -1,12 +1,12 @@
 package io.grapevine.storage.jobs;
 
-import java.util.List;
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.job.JobId;
 import io.grapevine.storage.sql.Columns;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -107,9 +107,18 @@ final class ParentWatch implements AutoCloseable {
       if (failing.add(parent) && !task.isClosed()) {
         LOG.warn("Job {} cannot go on with its children now, and keeps trying", parent, failure);
       }
-// It goes behind the others, which may be the deletions that make room for it.
-long again = Columns.nanos(context.clock().instant().plus(pause));
-var _ = context.database().writer().submit(batch -> batch.execute(context.tables().sql("wake_parents"), again, context.database().dialect().anyOf(List.of(parent))));
+      // It goes behind the others, which may be the deletions that make room for it.
+      long again = Columns.nanos(context.clock().instant().plus(pause));
+      var _ =
+          context
+              .database()
+              .writer()
+              .submit(
+                  batch ->
+                      batch.execute(
+                          context.tables().sql("wake_parents"),
+                          again,
+                          context.database().dialect().anyOf(List.of(parent))));
     } finally {
       CompletableFuture.delayedExecutor(pause.toMillis(), TimeUnit.MILLISECONDS)
           .execute(

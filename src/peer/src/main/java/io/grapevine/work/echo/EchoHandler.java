@@ -4,8 +4,8 @@ import io.grapevine.job.AttemptId;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.DurationText;
 import io.grapevine.job.data.JsonText;
-import io.grapevine.work.JobContext;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import java.time.Duration;
@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>{@code delay}: waits first, at most five minutes, with progress;
  *   <li>{@code failure}: {@code retryable} and {@code permanent} fail with such a {@link
- *       WorkException}, {@code crash} with another exception, and {@code hang} waits until it is
- *       interrupted;
+ *       WorkFailedException}, {@code crash} with another exception, and {@code hang} waits until it
+ *       is interrupted;
  *   <li>{@code failFirst}: only so many attempts fail, as {@code retryable} unless {@code failure}
  *       says otherwise. With 1, one worker fails and the next one delivers;
  *   <li>{@code failureRate}: share of the attempts that fail, 0 to 1, by default 1. It follows from
@@ -105,7 +105,7 @@ public final class EchoHandler implements WorkHandler {
   }
 
   @Override
-  public WorkResult run(JobContext job) throws InterruptedException {
+  public WorkResult run(WorkContext job) throws InterruptedException {
     // Other members are skipped, since a payload may be large.
     Map<String, String> options = JsonText.members(job.payload().bytes(), OPTIONS);
     pause(job, options.get("delay"));
@@ -127,7 +127,7 @@ public final class EchoHandler implements WorkHandler {
         && isUnlucky(attempt, Double.parseDouble(options.getOrDefault("failureRate", "1")));
   }
 
-  private static void pause(JobContext job, @Nullable String delay) throws InterruptedException {
+  private static void pause(WorkContext job, @Nullable String delay) throws InterruptedException {
     if (delay == null) {
       return;
     }
@@ -142,10 +142,11 @@ public final class EchoHandler implements WorkHandler {
 
   private static void fail(String failure) throws InterruptedException {
     switch (failure) {
-      case "permanent" -> throw WorkException.permanent("the payload asks for a final failure");
+      case "permanent" ->
+          throw WorkFailedException.permanent("the payload asks for a final failure");
       case "crash" -> throw new IllegalStateException("the payload asks for a crash");
       case "hang" -> Thread.sleep(Duration.ofDays(1));
-      default -> throw WorkException.retryable("the payload asks for a failure");
+      default -> throw WorkFailedException.retryable("the payload asks for a failure");
     }
   }
 

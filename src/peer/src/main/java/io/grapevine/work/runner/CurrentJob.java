@@ -1,12 +1,12 @@
 package io.grapevine.work.runner;
 
-import io.grapevine.work.JobContext;
+import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import java.util.Optional;
 
 /** The job whose handler runs on this thread. */
-public record CurrentJob(WorkHandler handler, JobContext context) {
+public record CurrentJob(WorkHandler handler, WorkContext context) {
   private static final ScopedValue<CurrentJob> CURRENT = ScopedValue.newInstance();
 
   /** Returns empty outside of a handler. */

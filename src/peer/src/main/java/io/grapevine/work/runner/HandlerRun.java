@@ -185,7 +185,8 @@ final class HandlerRun {
   boolean timeOut(RunResult reason) {
     boolean mayFinish = !isLive();
     synchronized (this) {
-      boolean isFirst = !hasReturned && !isCancelled() && stop(reason); isOverdue |= isFirst && mayFinish;
+      boolean isFirst = !hasReturned && !isCancelled() && stop(reason);
+      isOverdue |= isFirst && mayFinish;
       return isFirst;
     }
   }

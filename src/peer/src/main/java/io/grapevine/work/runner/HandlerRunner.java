@@ -11,7 +11,7 @@ import io.grapevine.job.message.Variant;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.work.ReadinessReporter;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.worker.Assignment;
@@ -211,7 +211,13 @@ public final class HandlerRunner implements JobRunner {
     if (runs.putIfAbsent(assignment, run) != null) {
       throw new IllegalStateException(assignment + " runs already");
     }
-    run.schedule(() -> timeOut(run, Failure.transientFailure(FailureCode.DEADLINE_EXCEEDED, "the run did not finish within " + limit)), limit);
+    run.schedule(
+        () ->
+            timeOut(
+                run,
+                Failure.transientFailure(
+                    FailureCode.DEADLINE_EXCEEDED, "the run did not finish within " + limit)),
+        limit);
     if (pausedFor().isPositive()) {
       // The run was awarded just before the pause.
       evict(run, config.stopGrace());
@@ -221,7 +227,8 @@ public final class HandlerRunner implements JobRunner {
     (needsNew ? threads : reusedThreads).execute(() -> carryOut(run));
   }
 
-  private void timeOut(HandlerRun run, Failure reason) { if (run.timeOut(new RunResult.Failed(reason))) {
+  private void timeOut(HandlerRun run, Failure reason) {
+    if (run.timeOut(new RunResult.Failed(reason))) {
       run.schedule(run::reportIfOverdue, OVERDUE);
       run.schedule(() -> countAsStuck(run), config.stopGrace());
     }
@@ -280,7 +287,7 @@ public final class HandlerRunner implements JobRunner {
       List<PayloadError> errors =
           job.withMemory(() -> catalog.check(handler.type(), job.payload()));
       if (!errors.isEmpty()) {
-        throw WorkException.badInput(
+        throw WorkFailedException.badInput(
             "the payload does not satisfy the schema of %s: %s"
                 .formatted(handler.type(), JsonSchema.describe(errors)));
       }
@@ -291,7 +298,8 @@ public final class HandlerRunner implements JobRunner {
       run.returned();
       return new WorkResult(job.result(returned.content()));
     } catch (IOException full) {
-      throw WorkException.retryable("the worker cannot keep the result: " + full.getMessage());
+      throw WorkFailedException.retryable(
+          "the worker cannot keep the result: " + full.getMessage());
     } finally {
       thread.setContextClassLoader(usual);
     }
@@ -304,7 +312,7 @@ public final class HandlerRunner implements JobRunner {
       long size = result.content().size() + run.sent();
       return new RunResult.Completed(
           result.content(), new Usage(run.elapsed(), run.payload().size(), size));
-    } catch (WorkException failure) {
+    } catch (WorkFailedException failure) {
       if (failure.getCause() != null) {
         LOG.info(
             "{} failed in {}: {}", run.type(), run.assignment(), failure.getMessage(), failure);

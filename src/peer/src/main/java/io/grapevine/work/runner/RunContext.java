@@ -8,8 +8,8 @@ import io.grapevine.job.TraceParent;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.HeapBudget;
-import io.grapevine.work.JobContext;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkResult;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -27,7 +27,7 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
 /** What a handler sees of its run. */
-final class RunContext implements JobContext, AutoCloseable {
+final class RunContext implements WorkContext, AutoCloseable {
 
   /**
    * Limits concurrent hashing of large results. I/O-bound handlers have many slots, which must not
@@ -121,20 +121,20 @@ final class RunContext implements JobContext, AutoCloseable {
         Files.size(file) > Bytes.MAX_PIECE && !run.isLive() ? spool.adopt(file) : Optional.empty();
     return adopted.isPresent()
         ? new WorkResult(digested(mediaType, adopted.get()))
-        : JobContext.super.resultFrom(file, mediaType);
+        : WorkContext.super.resultFrom(file, mediaType);
   }
 
   /** Parses the payload. A large one is charged to the heap budget until the run ends. */
   @Override
   public JsonNode payloadTree() {
     reserveForTree();
-    return JobContext.super.payloadTree();
+    return WorkContext.super.payloadTree();
   }
 
   @Override
   public <T> T payloadAs(Class<T> form) {
     reserveForTree();
-    return JobContext.super.payloadAs(form);
+    return WorkContext.super.payloadAs(form);
   }
 
   private void reserveForTree() {
@@ -144,7 +144,8 @@ final class RunContext implements JobContext, AutoCloseable {
         long weight = LargeJson.weigh(text);
         memory.add(withMemory(() -> HeapBudget.PARSING.reserve(weight)));
       } catch (JacksonException notJson) {
-        throw WorkException.badInput("the payload is not JSON: " + notJson.getOriginalMessage());
+        throw WorkFailedException.badInput(
+            "the payload is not JSON: " + notJson.getOriginalMessage());
       }
     }
   }
@@ -152,7 +153,7 @@ final class RunContext implements JobContext, AutoCloseable {
   /**
    * Runs a step, and retries it as long as other work holds the heap budget that it needs.
    *
-   * @throws WorkException if the heap is too small, which is no fault of the job
+   * @throws WorkFailedException if the heap is too small, which is no fault of the job
    */
   <T> T withMemory(Supplier<T> step) {
     while (true) {
@@ -160,7 +161,7 @@ final class RunContext implements JobContext, AutoCloseable {
         return step.get();
       } catch (HeapBudget.NoMemoryException none) {
         if (!none.isTemporary() || isCancelled()) {
-          throw WorkException.retryable(String.valueOf(none.getMessage()));
+          throw WorkFailedException.retryable(String.valueOf(none.getMessage()));
         }
       }
     }

@@ -24,8 +24,8 @@ import io.grapevine.job.selection.Requirements;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.PeerSettings;
-import io.grapevine.work.JobContext;
 import io.grapevine.work.PayloadInspector;
+import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
 import java.time.Duration;
@@ -79,7 +79,7 @@ class RequestAdmissionTest {
     }
 
     @Override
-    public WorkResult run(JobContext job) {
+    public WorkResult run(WorkContext job) {
       return new WorkResult(job.payload());
     }
   }

@@ -58,7 +58,7 @@ import io.grapevine.storage.sql.Database;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Settings;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkFailedException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
@@ -166,7 +166,7 @@ abstract class ScheduledJobsContract {
   /** Returns a job that pauses in the memory of its requester. */
   JobId pausedByItsWorker() {
     JobId job = requester.submit(JobOptions.builder());
-    Failure failure = WorkException.retryable("busy").after(HOUR).failure();
+    Failure failure = WorkFailedException.retryable("busy").after(HOUR).failure();
     requester.fixture.tell(
         new AttemptEvent.WorkFailed(requester.dial(job, 1).attempt(), failure, true, MINUTE));
     await(() -> job(job).isRetrying());
@@ -1165,8 +1165,7 @@ abstract class ScheduledJobsContract {
               bounds,
               setup -> setup.journal(journal).clock(clock.monotonic()).random(new SecureRandom()));
       peer = fixture.peer;
-      journal.tendParents(
-          peer.childPolicy(ScheduleGuard.NONE), PeerSettings.spool());
+      journal.tendParents(peer.childPolicy(ScheduleGuard.NONE), PeerSettings.spool());
       schedules = new Schedules(journal.schedules(), peer, clock);
     }
 

@@ -46,9 +46,9 @@ import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
 import io.grapevine.work.BatchPlanner;
-import io.grapevine.work.JobContext;
 import io.grapevine.work.PayloadInspector;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
 import java.io.IOException;
@@ -769,12 +769,12 @@ abstract class JobTreesContract {
     }
 
     @Override
-    public WorkResult run(JobContext job) {
+    public WorkResult run(WorkContext job) {
       try {
         String payload = text(job.payload());
         runs.add(payload);
         if (failing.contains(payload)) {
-          throw WorkException.permanent(payload + " is broken");
+          throw WorkFailedException.permanent(payload + " is broken");
         }
         job.payload().bytes().stream()
             .transferTo(
@@ -802,7 +802,7 @@ abstract class JobTreesContract {
     }
 
     @Override
-    public WorkResult run(JobContext job) {
+    public WorkResult run(WorkContext job) {
       return WorkResult.json(true);
     }
   }

@@ -7,8 +7,8 @@ import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.job.Content;
 import io.grapevine.job.WorkType;
-import io.grapevine.work.JobContext;
 import io.grapevine.work.Runs;
+import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import java.nio.charset.StandardCharsets;
@@ -200,7 +200,7 @@ class HandlerCatalogTest {
   void handlerNeedsOnlyItsTypeAndRun() {
     record Minimal(WorkType type) implements WorkHandler {
       @Override
-      public WorkResult run(JobContext job) {
+      public WorkResult run(WorkContext job) {
         return WorkResult.json(1);
       }
     }
@@ -213,7 +213,7 @@ class HandlerCatalogTest {
   void handlerWithASchemaNeedsNoExample() {
     record Texts(WorkType type, String payloadSchema) implements WorkHandler {
       @Override
-      public WorkResult run(JobContext job) {
+      public WorkResult run(WorkContext job) {
         return WorkResult.json(1);
       }
     }

@@ -20,9 +20,9 @@ import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Runners;
-import io.grapevine.work.JobContext;
 import io.grapevine.work.Runs;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkResult;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEffect.StartRun;
@@ -152,7 +152,7 @@ class HandlerRunnerTest {
               try {
                 return blockHeedingInterrupts();
               } catch (InterruptedException _) {
-                throw WorkException.retryable("stopped").withTrace("line 7");
+                throw WorkFailedException.retryable("stopped").withTrace("line 7");
               }
             });
 
@@ -221,7 +221,7 @@ class HandlerRunnerTest {
 
   @Test
   void contextDescribesTheJob() throws Exception {
-    AtomicReference<JobContext> context = new AtomicReference<>();
+    AtomicReference<WorkContext> context = new AtomicReference<>();
     HandlerRunner runner =
         runner(
             job -> {
@@ -254,7 +254,7 @@ class HandlerRunnerTest {
                 Thread.onSpinWait();
               }
               if (!served.get()) {
-                throw WorkException.permanent("no virtual thread ran meanwhile");
+                throw WorkFailedException.permanent("no virtual thread ran meanwhile");
               }
               return ofSize(1);
             });
@@ -278,25 +278,25 @@ class HandlerRunnerTest {
     assertThat(
             failureOf(
                 job -> {
-                  throw WorkException.permanent("never");
+                  throw WorkFailedException.permanent("never");
                 }))
         .isEqualTo(Failure.permanent(FailureCode.WORK_FAILED, "never"));
     assertThat(
             failureOf(
                 job -> {
-                  throw WorkException.retryable("not now");
+                  throw WorkFailedException.retryable("not now");
                 }))
         .isEqualTo(Failure.transientFailure(FailureCode.WORK_FAILED, "not now"));
     assertThat(
             failureOf(
                 job -> {
-                  throw WorkException.retryable("not now").after(Duration.ofSeconds(7));
+                  throw WorkFailedException.retryable("not now").after(Duration.ofSeconds(7));
                 }))
         .isEqualTo(new Failure(FailureCode.WORK_FAILED, "not now", true, Duration.ofSeconds(7)));
     assertThat(
             failureOf(
                 job -> {
-                  throw WorkException.badInput("what?");
+                  throw WorkFailedException.badInput("what?");
                 }))
         .isEqualTo(Failure.permanent(FailureCode.INPUT_REJECTED, "what?"));
   }
@@ -335,7 +335,7 @@ class HandlerRunnerTest {
   }
 
   @SuppressWarnings("InfiniteRecursion") // to overflow the stack
-  private static WorkResult recurse(JobContext job) {
+  private static WorkResult recurse(WorkContext job) {
     return recurse(job);
   }
 
@@ -568,7 +568,7 @@ class HandlerRunnerTest {
 
   @Test
   void progressAfterTheEndIsDropped() throws Exception {
-    AtomicReference<JobContext> context = new AtomicReference<>();
+    AtomicReference<WorkContext> context = new AtomicReference<>();
     start(
         runner(
             job -> {

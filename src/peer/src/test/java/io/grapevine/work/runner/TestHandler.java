@@ -1,7 +1,7 @@
 package io.grapevine.work.runner;
 
 import io.grapevine.job.WorkType;
-import io.grapevine.work.JobContext;
+import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 
@@ -13,7 +13,7 @@ public record TestHandler(
 
   /** What the handler does. */
   public interface Work {
-    WorkResult run(JobContext job) throws InterruptedException;
+    WorkResult run(WorkContext job) throws InterruptedException;
   }
 
   public static TestHandler of(Work work) {
@@ -30,7 +30,7 @@ public record TestHandler(
   }
 
   @Override
-  public WorkResult run(JobContext job) throws InterruptedException {
+  public WorkResult run(WorkContext job) throws InterruptedException {
     return work.run(job);
   }
 }

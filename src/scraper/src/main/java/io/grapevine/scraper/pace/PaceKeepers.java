@@ -1,6 +1,5 @@
 package io.grapevine.scraper.pace;
 
-import java.util.function.Predicate;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
@@ -25,6 +24,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -94,7 +94,16 @@ final class PaceKeepers implements SharedPace {
         PROTOCOL,
         STREAMS_PER_PEER,
         new FrameServer(
-            MAX_FRAME, REQUESTS_PER_SECOND, ANSWER_LIMIT, observer, (frame, sender) -> { if (!mayScrape.test(sender)) { throw new IOException("this worker was not invited to scrape"); } return answer(frame); }));
+            MAX_FRAME,
+            REQUESTS_PER_SECOND,
+            ANSWER_LIMIT,
+            observer,
+            (frame, sender) -> {
+              if (!mayScrape.test(sender)) {
+                throw new IOException("this worker was not invited to scrape");
+              }
+              return answer(frame);
+            }));
   }
 
   TurnAnswer answer(byte[] frame) throws IOException {

@@ -12,12 +12,15 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class PaceProtocol implements PeerExtension {
   private static final WorkType SCRAPE = new WorkType("web-scrape");
 
-private final Map<PeerId, SharedPace> installed = new ConcurrentHashMap<>();
+  private final Map<PeerId, SharedPace> installed = new ConcurrentHashMap<>();
 
   @Override
   public void install(Peer peer) {
     PaceKeepers keepers = new PaceKeepers(peer.peerId(), peer.host(), peer.coordination()::workers);
-    peer.host().register(keepers.binding(sender -> peer.limits().guests().mayDo(sender, SCRAPE),peer.observer()));
+    peer.host()
+        .register(
+            keepers.binding(
+                sender -> peer.limits().guests().mayDo(sender, SCRAPE), peer.observer()));
     installed.put(peer.peerId(), keepers);
   }
 

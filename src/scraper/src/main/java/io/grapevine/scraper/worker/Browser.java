@@ -3,7 +3,7 @@ package io.grapevine.scraper.worker;
 import io.grapevine.job.Failure;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.scraper.page.DocumentReader;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.http.TargetAddresses;
 import java.io.File;
 import java.io.IOException;
@@ -79,7 +79,7 @@ final class Browser {
   private boolean starts() {
     try {
       return run("about:blank", "Grapevine", 1).length > 0;
-    } catch (IOException | WorkException failed) {
+    } catch (IOException | WorkFailedException failed) {
       LOG.debug("The browser did not start", failed);
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
@@ -103,15 +103,15 @@ final class Browser {
   /**
    * Checks whether the browser can fetch what a client asks for.
    *
-   * @throws WorkException if this worker has no usable browser, or the browser cannot send the
-   *     headers
+   * @throws WorkFailedException if this worker has no usable browser, or the browser cannot send
+   *     the headers
    */
   void checkFor(PageRequest request) {
     if (request.headers() != null && !request.headers().isEmpty()) {
-      throw WorkException.badInput("headers: cannot be sent with render");
+      throw WorkFailedException.badInput("headers: cannot be sent with render");
     }
     if (obstacle.isPresent()) {
-      throw WorkException.unreachable(obstacle.get()).after(Failure.MAX_RETRY_AFTER);
+      throw WorkFailedException.unreachable(obstacle.get()).after(Failure.MAX_RETRY_AFTER);
     }
   }
 
@@ -119,7 +119,7 @@ final class Browser {
    * The page after its scripts have run.
    *
    * @param page as the site sent it
-   * @throws WorkException if the browser fails
+   * @throws WorkFailedException if the browser fails
    */
   FetchedPage render(FetchedPage page, String userAgent, int maxSize) throws InterruptedException {
     processes.acquire();
@@ -133,7 +133,8 @@ final class Browser {
           html.length == maxSize,
           DocumentReader.charset(page.body().array(), page.type()));
     } catch (IOException failed) {
-      throw WorkException.retryable("Chromium failed: " + failed.getMessage()).causedBy(failed);
+      throw WorkFailedException.retryable("Chromium failed: " + failed.getMessage())
+          .causedBy(failed);
     } finally {
       processes.release();
     }
@@ -163,7 +164,7 @@ final class Browser {
         }
         return html;
       } catch (TimeoutException late) {
-        throw WorkException.retryable("%s was not rendered within %s".formatted(url, LIMIT));
+        throw WorkFailedException.retryable("%s was not rendered within %s".formatted(url, LIMIT));
       } catch (ExecutionException broken) {
         throw new IOException(broken.getCause());
       } finally {

@@ -1,6 +1,6 @@
 package io.grapevine.scraper.worker;
 
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.http.TargetAddresses;
 import java.io.Closeable;
 import java.io.DataInputStream;
@@ -79,7 +79,7 @@ final class BrowserProxy implements Closeable {
       copy(target, browser, bytesLeft);
       sending.join();
       open.remove(target);
-    } catch (IOException | WorkException refused) {
+    } catch (IOException | WorkFailedException refused) {
       // The browser shows the page without this part.
     } catch (InterruptedException closing) {
       Thread.currentThread().interrupt();
@@ -111,7 +111,7 @@ final class BrowserProxy implements Closeable {
       target.connect(new InetSocketAddress(address, port), CONNECT_LIMIT_MILLIS);
       out.write(CONNECTED);
       return target;
-    } catch (IOException | WorkException refused) {
+    } catch (IOException | WorkFailedException refused) {
       target.close();
       out.write(NOT_ALLOWED);
       throw refused;

@@ -8,7 +8,7 @@ import io.grapevine.scraper.page.Body;
 import io.grapevine.scraper.page.ContentCodings;
 import io.grapevine.scraper.page.MediaType;
 import io.grapevine.scraper.page.Refresh;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.http.HttpUrl;
 import io.grapevine.work.http.Responses;
 import java.io.ByteArrayInputStream;
@@ -149,7 +149,7 @@ record FetchedPage(
       return target.isEmpty()
           ? Optional.empty()
           : Optional.of(address.resolve(target.get())).filter(url -> !url.equals(address));
-    } catch (WorkException noPage) {
+    } catch (WorkFailedException noPage) {
       return Optional.empty();
     }
   }

@@ -4,8 +4,8 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.grapevine.scraper.pace.SharedPace;
 import io.grapevine.scraper.page.html.PlainText;
-import io.grapevine.work.JobContext;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.http.BoundedHttpClient;
 import io.grapevine.work.http.HttpUrl;
 import io.grapevine.work.http.NameResolver;
@@ -83,9 +83,9 @@ final class PageFetcher implements AutoCloseable {
    * site.
    *
    * @param larger may give another limit for a page that was cut off; called on another thread
-   * @throws WorkException if that fails
+   * @throws WorkFailedException if that fails
    */
-  FetchedPage fetch(PageRequest request, ToIntFunction<FetchedPage> larger, JobContext job)
+  FetchedPage fetch(PageRequest request, ToIntFunction<FetchedPage> larger, WorkContext job)
       throws InterruptedException {
     boolean renders = Boolean.TRUE.equals(request.render());
     if (renders) {
@@ -147,7 +147,7 @@ final class PageFetcher implements AutoCloseable {
       target = next.get();
       timeLeft -= System.nanoTime() - start;
     }
-    throw WorkException.permanent(
+    throw WorkFailedException.permanent(
         "%s redirects more than %s times".formatted(request.url(), maxRedirects));
   }
 
@@ -155,7 +155,7 @@ final class PageFetcher implements AutoCloseable {
    * Checks whether the site refuses this worker.
    *
    * @param seen what the page says, for people
-   * @throws WorkException if it does; another worker may be allowed
+   * @throws WorkFailedException if it does; another worker may be allowed
    */
   void checkRefusal(FetchedPage page, String seen) {
     manners.checkRefusal(page, seen);
@@ -168,8 +168,8 @@ final class PageFetcher implements AutoCloseable {
       return location.isEmpty()
           ? Optional.empty()
           : Optional.of(page.address().resolve(location.get()));
-    } catch (WorkException noPage) {
-      throw WorkException.badInput(
+    } catch (WorkFailedException noPage) {
+      throw WorkFailedException.badInput(
           "%s redirects elsewhere: %s".formatted(page.address(), noPage.getMessage()));
     }
   }
@@ -216,12 +216,12 @@ final class PageFetcher implements AutoCloseable {
     }
   }
 
-  private WorkException late(HttpUrl target) {
-    return WorkException.unreachable(
+  private WorkFailedException late(HttpUrl target) {
+    return WorkFailedException.unreachable(
         "%s was not complete within %s".formatted(target, config.fetchTimeout()));
   }
 
-  private WorkException failed(HttpUrl target, IOException broken) {
+  private WorkFailedException failed(HttpUrl target, IOException broken) {
     String why =
         switch (broken) {
           case ConnectTimeoutException late -> "accepted no connection within " + CONNECT_TIMEOUT;
@@ -232,7 +232,7 @@ final class PageFetcher implements AutoCloseable {
               "could not be read: "
                   + PlainText.shorten(String.valueOf(broken.getMessage()), MAX_REASON_LENGTH);
         };
-    return WorkException.unreachable(target + " " + why);
+    return WorkFailedException.unreachable(target + " " + why);
   }
 
   @Override

@@ -1,7 +1,7 @@
 package io.grapevine.scraper.worker;
 
 import io.grapevine.scraper.page.DocumentReader;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.http.HttpUrl;
 import java.util.Locale;
 import java.util.Map;
@@ -67,7 +67,7 @@ record PageRequest(
    * Sets the client's headers. After a redirect to another site the secret ones, such as cookies,
    * stay away.
    *
-   * @throws WorkException (permanent) if a header is not the client's to set
+   * @throws WorkFailedException (permanent) if a header is not the client's to set
    */
   void setHeaders(HttpUrl target, HttpRequest request) {
     HttpUrl origin = HttpUrl.parse(url);
@@ -78,7 +78,7 @@ record PageRequest(
         Objects.requireNonNullElse(headers, Map.<String, String>of()).entrySet()) {
       String name = header.getKey().toLowerCase(Locale.ROOT);
       if (RESERVED.contains(name)) {
-        throw WorkException.badInput("headers: " + header.getKey() + " cannot be set");
+        throw WorkFailedException.badInput("headers: " + header.getKey() + " cannot be set");
       }
       if (isSameSite || WebScrapeHandler.HEADERS_FOR_ALL_SITES.contains(name)) {
         request.setHeader(header.getKey(), header.getValue());

@@ -1,6 +1,6 @@
 package io.grapevine.scraper.worker;
 
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.http.HttpUrl;
 import java.net.URI;
 import java.util.HexFormat;
@@ -44,7 +44,7 @@ public final class PageUrl {
     try {
       return Optional.of(normalised(HttpUrl.parse(trimmed)))
           .filter(url -> url.length() <= MAX_LENGTH);
-    } catch (WorkException malformed) {
+    } catch (WorkFailedException malformed) {
       return Optional.empty();
     }
   }

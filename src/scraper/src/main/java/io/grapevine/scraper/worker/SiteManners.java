@@ -9,8 +9,8 @@ import io.grapevine.limits.BoundedMap;
 import io.grapevine.limits.Comparables;
 import io.grapevine.limits.Pace;
 import io.grapevine.scraper.pace.SharedPace;
-import io.grapevine.work.JobContext;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.http.HttpUrl;
 import io.grapevine.work.http.Responses;
 import java.time.Duration;
@@ -92,14 +92,14 @@ final class SiteManners {
    *
    * @param visited the sites that had their turn for this page; a redirect within a site needs no
    *     other one
-   * @throws WorkException if the site does not allow the request, or not now
+   * @throws WorkFailedException if the site does not allow the request, or not now
    */
-  void awaitTurn(HttpUrl target, Set<String> visited, JobContext job) throws InterruptedException {
+  void awaitTurn(HttpUrl target, Set<String> visited, WorkContext job) throws InterruptedException {
     checkOpen(target);
     String site = target.uri().getRawAuthority();
     SimpleRobotRules allowed = config.robots() ? rules(target).allowed() : NO_RULES;
     if (!allowed.isAllowed(target.toString())) {
-      throw WorkException.permanent(
+      throw WorkFailedException.permanent(
           "The robots.txt of %s does not allow robots to fetch %s".formatted(site, target));
     }
     Duration delay = Duration.ofMillis(Math.max(0, allowed.getCrawlDelay()));
@@ -126,7 +126,7 @@ final class SiteManners {
     }
   }
 
-  private void awaitTurn(HttpUrl target, Duration interval, JobContext job)
+  private void awaitTurn(HttpUrl target, Duration interval, WorkContext job)
       throws InterruptedException {
     String site = target.uri().getRawAuthority();
     Duration wait = pace.reserve(WebScrapeHandler.TYPE, site, interval);
@@ -134,7 +134,7 @@ final class SiteManners {
       job.progress(0, "waits %s s for its turn at %s".formatted(wait.toSeconds(), target.host()));
     }
     if (wait.compareTo(SharedPace.MAX_WAIT) > 0) {
-      throw WorkException.deferred("the page waits for its turn at " + site)
+      throw WorkFailedException.deferred("the page waits for its turn at " + site)
           .after(wait.minus(SharedPace.MAX_WAIT));
     }
     Thread.sleep(wait);
@@ -144,7 +144,7 @@ final class SiteManners {
   /**
    * Checks whether the site of a URL wants to see this worker.
    *
-   * @throws WorkException if it has asked for a pause that is not over
+   * @throws WorkFailedException if it has asked for a pause that is not over
    */
   private void checkOpen(HttpUrl target) {
     String site = target.uri().getRawAuthority();
@@ -154,12 +154,13 @@ final class SiteManners {
       until = closedUntil.getOrDefault(site, now);
     }
     if (now.isBefore(until)) {
-      throw WorkException.unreachable(site + " has asked this worker to stay away for a while")
+      throw WorkFailedException.unreachable(
+              site + " has asked this worker to stay away for a while")
           .after(Duration.between(now, until));
     }
     Duration pause = Duration.between(now, withPace(target, Pace::pausedUntil));
     if (pause.isPositive()) {
-      throw WorkException.deferred(site + " has asked this worker to slow down").after(pause);
+      throw WorkFailedException.deferred(site + " has asked this worker to slow down").after(pause);
     }
   }
 
@@ -167,7 +168,7 @@ final class SiteManners {
    * Checks whether the site refuses this worker, and remembers for how long.
    *
    * @param seen what the page says, for people
-   * @throws WorkException if it does; another worker may be allowed
+   * @throws WorkFailedException if it does; another worker may be allowed
    */
   void checkRefusal(FetchedPage page, String seen) {
     if (!REFUSALS.contains(page.statusCode())) {
@@ -187,7 +188,7 @@ final class SiteManners {
   }
 
   /** Remembers a refusal. If it is that of a limit, the page only has to wait. */
-  private WorkException refusal(FetchedPage page, String detail) {
+  private WorkFailedException refusal(FetchedPage page, String detail) {
     Optional<Duration> pause = retryAfter(page);
     if (Responses.isLimit(page.statusCode(), pause)) {
       Instant now = clock.instant();
@@ -202,11 +203,11 @@ final class SiteManners {
               });
       pause = Optional.of(Duration.between(now, withPace(page.address(), Pace::pausedUntil)));
       if (closedFor.compareTo(MAX_LIMIT) < 0) {
-        return WorkException.deferred(detail).after(pause.get());
+        return WorkFailedException.deferred(detail).after(pause.get());
       }
     }
     pause.ifPresent(time -> stayAway(page.address(), time));
-    WorkException refused = WorkException.unreachable(detail);
+    WorkFailedException refused = WorkFailedException.unreachable(detail);
     return pause.map(refused::after).orElse(refused);
   }
 
@@ -241,15 +242,16 @@ final class SiteManners {
     try {
       return found.get();
     } catch (ExecutionException failed) {
-      if (!(failed.getCause() instanceof WorkException cause)) {
-        throw WorkException.unreachable(origin + "/robots.txt cannot be read").causedBy(failed);
+      if (!(failed.getCause() instanceof WorkFailedException cause)) {
+        throw WorkFailedException.unreachable(origin + "/robots.txt cannot be read")
+            .causedBy(failed);
       }
       // A new one, since several jobs may have waited.
       String detail = cause.failure().detail();
-      WorkException again =
+      WorkFailedException again =
           cause.failure().code().isLimit()
-              ? WorkException.deferred(detail)
-              : WorkException.unreachable(detail);
+              ? WorkFailedException.deferred(detail)
+              : WorkFailedException.unreachable(detail);
       Duration pause = cause.failure().retryAfter();
       throw pause == null ? again : again.after(pause);
     }
@@ -264,7 +266,7 @@ final class SiteManners {
     try {
       result.complete(read(robots.fetch(HttpUrl.parse(origin + "/robots.txt"))));
       forgetRules();
-    } catch (WorkException failed) {
+    } catch (WorkFailedException failed) {
       if (failed.failure().code() == FailureCode.UNREACHABLE || failed.failure().code().isLimit()) {
         result.completeExceptionally(failed);
       } else {

@@ -11,10 +11,10 @@ import io.grapevine.limits.HeapBudget;
 import io.grapevine.scraper.pace.SharedPace;
 import io.grapevine.scraper.page.html.PlainText;
 import io.grapevine.work.BatchPlanner;
-import io.grapevine.work.JobContext;
 import io.grapevine.work.PayloadInspector;
 import io.grapevine.work.ReadinessReporter;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.http.NameResolver;
 import java.net.InetAddress;
@@ -164,7 +164,7 @@ public final class WebScrapeHandler
   }
 
   @Override
-  public WorkResult run(JobContext job) throws InterruptedException {
+  public WorkResult run(WorkContext job) throws InterruptedException {
     PageRequest request = job.payloadAs(PageRequest.class);
     job.progress(0, "fetching " + request.url());
     PageRequest list = request.forLargestList(config);
@@ -188,7 +188,7 @@ public final class WebScrapeHandler
     return largeBodies.await(size > config.maxBodySize() ? size : 0);
   }
 
-  private WorkResult result(PageRequest request, FetchedPage page, JobContext job)
+  private WorkResult result(PageRequest request, FetchedPage page, WorkContext job)
       throws InterruptedException {
     job.progress(80, "reading " + page.body().size() + " bytes");
     ObjectNode read;
@@ -196,7 +196,7 @@ public final class WebScrapeHandler
     try (var _ = HeapBudget.PARSING.await(body.isLarge() ? TREE_FACTOR * body.size() : 0)) {
       read = ScrapedPage.read(request.url(), page, config.limits());
     } catch (UnsupportedCharsetException missing) {
-      throw WorkException.unreachable(
+      throw WorkFailedException.unreachable(
               ("The page has the encoding %s, which the Java of this worker lacks. Use a worker"
                       + " that runs the jar on a Java with the module jdk.charsets.")
                   .formatted(missing.getCharsetName()))

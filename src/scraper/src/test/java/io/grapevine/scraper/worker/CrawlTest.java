@@ -24,8 +24,8 @@ import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
 import io.grapevine.work.BatchPlanner;
-import io.grapevine.work.JobContext;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
 import java.io.IOException;
@@ -107,7 +107,7 @@ class CrawlTest {
     }
 
     @Override
-    public WorkResult run(JobContext job) throws InterruptedException {
+    public WorkResult run(WorkContext job) throws InterruptedException {
       String url = job.payloadAs(Payload.class).url();
       fetched.merge(url, 1, Integer::sum);
       if (fetched.size() > PAGES_BEFORE_GATE) {
@@ -115,7 +115,7 @@ class CrawlTest {
       }
       int page = Integer.parseInt(url.substring(SITE.length()));
       if (page % 7 == 6) {
-        throw WorkException.permanent("there is no such page");
+        throw WorkFailedException.permanent("there is no such page");
       }
       List<String> links = IntStream.rangeClosed(0, 3).mapToObj(i -> link(page, i)).toList();
       return WorkResult.json(Map.of("url", url, "links", links, "text", "x".repeat(200)));

@@ -8,7 +8,7 @@ import io.grapevine.libp2p.fuzz.Records;
 import io.grapevine.scraper.pace.SharedPace;
 import io.grapevine.testing.RawServer;
 import io.grapevine.work.TestContext;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.http.NameResolver;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -96,10 +96,10 @@ class PageFetcherTlsTest {
       String good = "https://good.example:" + server.port() + "/";
       assertThat(fetch(trusting, good).body().size()).isEqualTo(2);
       assertThatThrownBy(() -> fetch(trusting, good.replace("good", "evil")))
-          .isInstanceOf(WorkException.class)
+          .isInstanceOf(WorkFailedException.class)
           .hasMessageContaining("failed to agree on TLS");
       assertThatThrownBy(() -> fetch(usual, good))
-          .isInstanceOf(WorkException.class)
+          .isInstanceOf(WorkFailedException.class)
           .hasMessageContaining("failed to agree on TLS");
     }
   }

@@ -11,7 +11,7 @@ import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.fuzz.Records;
 import io.grapevine.testing.RawServer;
 import io.grapevine.work.TestContext;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.http.AllowedTarget;
 import io.grapevine.work.http.NameResolver;
 import java.io.IOException;
@@ -109,7 +109,8 @@ abstract class ScrapeFixture {
   }
 
   static Failure failureOf(WebScrapeHandler handler, TestContext job) {
-    Failure failure = catchThrowableOfType(WorkException.class, () -> handler.run(job)).failure();
+    Failure failure =
+        catchThrowableOfType(WorkFailedException.class, () -> handler.run(job)).failure();
     assertThat(failure.retryable())
         .isEqualTo(failure.code() == FailureCode.UNREACHABLE || failure.code().isLimit());
     return failure;
@@ -118,7 +119,7 @@ abstract class ScrapeFixture {
   static void failureOrNone(WebScrapeHandler handler, String url) throws Exception {
     try {
       assertThat(scrape(handler, url)).isNotNull();
-    } catch (WorkException refused) {
+    } catch (WorkFailedException refused) {
       assertThat(refused.failure().detail()).contains(url);
     }
   }

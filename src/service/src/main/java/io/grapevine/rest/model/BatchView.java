@@ -61,8 +61,8 @@ public record BatchView(
     Map<PeerId, Refusal> latest = new LinkedHashMap<>();
     refusals.forEach(refusal -> latest.put(refusal.worker(), refusal));
     // A batch that is stopped early has items that never became jobs.
-int failed = outcome == null ? progress.failed() : progress.total() - progress.succeeded();
-return new BatchView(
+    int failed = outcome == null ? progress.failed() : progress.total() - progress.succeeded();
+    return new BatchView(
         batch.id().toString(),
         batch.spec().type().name(),
         kind,
@@ -74,7 +74,10 @@ return new BatchView(
         Views.name(names, batch.requester()),
         batch.spec().client(),
         progress.total(),
-        progress.total() - progress.running() - progress.succeeded() - failed, progress.running(), progress.succeeded(), failed,
+        progress.total() - progress.running() - progress.succeeded() - failed,
+        progress.running(),
+        progress.succeeded(),
+        failed,
         leftOut,
         waitsFor,
         latest.values().stream().map(refusal -> RefusalView.of(refusal, names)).toList(),

@@ -9,9 +9,9 @@ import io.grapevine.job.data.WellFormedText;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.os.TaskEnvironment;
-import io.grapevine.work.JobContext;
 import io.grapevine.work.ReadinessReporter;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkResult;
 import java.io.File;
 import java.io.IOException;
@@ -47,7 +47,8 @@ public final class CommandHandler implements ReadinessReporter {
   /** After a command could not be started, the worker takes no such job for this time. */
   private static final Duration FAULT_PAUSE = Duration.ofSeconds(5);
 
-  private static final String NO_PROGRAM = "the command cannot be started: its program was not found";
+  private static final String NO_PROGRAM =
+      "the command cannot be started: its program was not found";
 
   /**
    * The time between SIGTERM and SIGKILL, which must be shorter than the grace of an interrupted
@@ -139,28 +140,29 @@ public final class CommandHandler implements ReadinessReporter {
 
   @Override
   public Readiness readiness(Requirements wanted) {
-if (isMissing) {
-searchProgram();
-return Readiness.unavailable(NO_PROGRAM);
-}
+    if (isMissing) {
+      searchProgram();
+      return Readiness.unavailable(NO_PROGRAM);
+    }
     Fault latest = fault;
     return System.nanoTime() - latest.until() < 0
         ? Readiness.unavailable(latest.reason())
         : Readiness.READY;
   }
 
-/** Looks for the missing program on another thread, because {@link #readiness} must not wait. */
-private void searchProgram() {
-if (isSearching.compareAndSet(false, true)) {
-Thread.startVirtualThread(() -> {
-isMissing = !isProgram(arguments.getFirst());
-isSearching.set(false);
-});
-}
-}
+  /** Looks for the missing program on another thread, because {@link #readiness} must not wait. */
+  private void searchProgram() {
+    if (isSearching.compareAndSet(false, true)) {
+      Thread.startVirtualThread(
+          () -> {
+            isMissing = !isProgram(arguments.getFirst());
+            isSearching.set(false);
+          });
+    }
+  }
 
   @Override
-  public WorkResult run(JobContext job) throws InterruptedException {
+  public WorkResult run(WorkContext job) throws InterruptedException {
     int slot = 0;
     while (!busySlots.add(slot)) {
       slot++;
@@ -171,7 +173,7 @@ isSearching.set(false);
       WorkResult result = run(job, slot);
       end = "succeeded";
       return result;
-    } catch (WorkException failed) {
+    } catch (WorkFailedException failed) {
       end = "failed (%s)".formatted(failed.failure().detail().replaceAll("\\p{Cc}", " "));
       throw failed;
     } finally {
@@ -186,7 +188,7 @@ isSearching.set(false);
     }
   }
 
-  private WorkResult run(JobContext job, int slot) throws InterruptedException {
+  private WorkResult run(WorkContext job, int slot) throws InterruptedException {
     Path files;
     try {
       files = Files.createTempDirectory(Files.createDirectories(folder), "job-");
@@ -197,7 +199,7 @@ isSearching.set(false);
     try {
       await(start(files, output, slot, job), job);
       if (!Files.isRegularFile(output)) {
-        throw WorkException.retryable(
+        throw WorkFailedException.retryable(
             "The command exited with code 0, but wrote no file to {output}.");
       }
       MediaType mediaType =
@@ -205,7 +207,7 @@ isSearching.set(false);
               .orElse(MediaType.APPLICATION_OCTET_STREAM);
       return job.resultFrom(output, mediaType.toString());
     } catch (IOException failed) {
-      throw WorkException.retryable(
+      throw WorkFailedException.retryable(
               "The worker cannot keep the command's result: " + failed.getMessage())
           .causedBy(failed);
     } finally {
@@ -213,7 +215,7 @@ isSearching.set(false);
     }
   }
 
-  private Process start(Path files, Path output, int slot, JobContext job) {
+  private Process start(Path files, Path output, int slot, WorkContext job) {
     Path input = files.resolve(fileName("input").orElse("input"));
     ProcessBuilder command = command(files, job);
     command.environment().put("GRAPEVINE_SLOT", Integer.toString(slot));
@@ -225,11 +227,11 @@ isSearching.set(false);
     } else {
       command.redirectErrorStream(true);
     }
-if (!isProgram(arguments.getFirst())) {
-isMissing = true;
-throw WorkException.deferred(NO_PROGRAM);
-}
-try {
+    if (!isProgram(arguments.getFirst())) {
+      isMissing = true;
+      throw WorkFailedException.deferred(NO_PROGRAM);
+    }
+    try {
       job.movePayload(input);
       return command.start();
     } catch (IOException failed) {
@@ -238,12 +240,12 @@ try {
   }
 
   /** This costs the job no attempt. A payload that does not fit says nothing about other jobs. */
-  private WorkException notStarted(IOException cause, JobContext job) {
+  private WorkFailedException notStarted(IOException cause, WorkContext job) {
     String reason = "the command cannot be started: " + cause.getMessage();
     if (!(cause instanceof Spool.FullException) && !job.isCancelled()) {
       fault = new Fault(reason, System.nanoTime() + FAULT_PAUSE.toNanos());
     }
-    return WorkException.deferred(reason).causedBy(cause);
+    return WorkFailedException.deferred(reason).causedBy(cause);
   }
 
   /**
@@ -258,7 +260,7 @@ try {
         .map(found -> placeholder + found.group(1));
   }
 
-  private ProcessBuilder command(Path files, JobContext job) {
+  private ProcessBuilder command(Path files, WorkContext job) {
     List<String> words = new ArrayList<>(DETACHED);
     for (String argument : arguments) {
       words.add(
@@ -272,7 +274,7 @@ try {
     return command;
   }
 
-  private void await(Process process, JobContext job) throws IOException, InterruptedException {
+  private void await(Process process, WorkContext job) throws IOException, InterruptedException {
     try {
       process.getOutputStream().close();
       Reader log =
@@ -300,20 +302,20 @@ try {
    * Many programs end with a hint or their version, so the last line that names an error is
    * preferred.
    */
-  private static WorkException failure(int exitCode, String output) {
+  private static WorkFailedException failure(int exitCode, String output) {
     List<String> lines = output.lines().toList();
     if (lines.isEmpty()) {
-      return WorkException.retryable("The command exited with code %s.".formatted(exitCode));
+      return WorkFailedException.retryable("The command exited with code %s.".formatted(exitCode));
     }
     String line =
         lines.reversed().stream().filter(ERROR.asPredicate()).findFirst().orElse(lines.getLast());
-    return WorkException.retryable(
+    return WorkFailedException.retryable(
             "%s (exit code %s)"
                 .formatted(WellFormedText.shortened(line, Failure.MAX_DETAIL_LENGTH / 2), exitCode))
         .withTrace(lines.size() > 1 ? output : "");
   }
 
-  private static void copy(Reader log, JobContext job, AtomicReference<String> lastOutput) {
+  private static void copy(Reader log, WorkContext job, AtomicReference<String> lastOutput) {
     char[] buffer = new char[8_192];
     try (log) {
       for (int count = log.read(buffer); count >= 0; count = log.read(buffer)) {

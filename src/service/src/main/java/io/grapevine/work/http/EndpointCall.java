@@ -4,8 +4,8 @@ import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.Content;
 import io.grapevine.limits.Backoff;
 import io.grapevine.limits.RetryPause;
-import io.grapevine.work.JobContext;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkFailedException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -44,7 +44,7 @@ final class EndpointCall {
   private final HttpEndpoint endpoint;
   private final BoundedHttpClient client;
   private final EndpointSlots slots;
-  private final JobContext job;
+  private final WorkContext job;
   private Backoff pause = FIRST_PAUSE;
   private boolean hasBegun;
   private long sentAt;
@@ -54,7 +54,7 @@ final class EndpointCall {
   private @Nullable HttpUrl accepted;
 
   EndpointCall(
-      HttpEndpoint endpoint, BoundedHttpClient client, EndpointSlots slots, JobContext job) {
+      HttpEndpoint endpoint, BoundedHttpClient client, EndpointSlots slots, WorkContext job) {
     this.slots = slots;
     this.endpoint = endpoint;
     this.client = client;
@@ -137,10 +137,10 @@ final class EndpointCall {
         return next;
       }
       fault = "leads to another host";
-    } catch (WorkException malformed) {
+    } catch (WorkFailedException malformed) {
       // That message blames the client's input, so the one below is used instead.
     }
-    throw WorkException.retryable(
+    throw WorkFailedException.retryable(
         "%s answered %s with a Location that %s; it has to be a path"
             .formatted(endpoint, response.status(), fault));
   }

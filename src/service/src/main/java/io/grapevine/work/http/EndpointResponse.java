@@ -2,8 +2,8 @@ package io.grapevine.work.http;
 
 import io.grapevine.job.Content;
 import io.grapevine.job.data.Bytes;
-import io.grapevine.work.JobContext;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkFailedException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -57,7 +57,7 @@ public record EndpointResponse(
    * Reads a response. A result that is a stream or is large goes to the output of the job as it
    * comes.
    */
-  static EndpointResponse read(ClassicHttpResponse response, JobContext job) throws IOException {
+  static EndpointResponse read(ClassicHttpResponse response, WorkContext job) throws IOException {
     int status = response.getCode();
     if (status / 100 != 2
         || status == ACCEPTED
@@ -81,7 +81,7 @@ public record EndpointResponse(
    *
    * @throws BodyTooLargeException if a result that is not streamed exceeds {@code maxSize}
    */
-  public static EndpointResponse read(ClassicHttpResponse response, int maxSize, JobContext job)
+  public static EndpointResponse read(ClassicHttpResponse response, int maxSize, WorkContext job)
       throws IOException {
     int status = response.getCode();
     String mediaType = Responses.header(response, HttpHeaders.CONTENT_TYPE);
@@ -145,9 +145,11 @@ public record EndpointResponse(
    *
    * @param hasBegun whether an earlier request started the work
    */
-  public WorkException retry(String detail, boolean hasBegun) {
-    WorkException failure =
-        isLimit() && !hasBegun ? WorkException.throttled(detail) : WorkException.retryable(detail);
+  public WorkFailedException retry(String detail, boolean hasBegun) {
+    WorkFailedException failure =
+        isLimit() && !hasBegun
+            ? WorkFailedException.throttled(detail)
+            : WorkFailedException.retryable(detail);
     return retryAfter.map(failure::after).orElse(failure);
   }
 

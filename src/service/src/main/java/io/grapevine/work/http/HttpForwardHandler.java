@@ -10,9 +10,9 @@ import io.grapevine.job.data.Digest;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
-import io.grapevine.work.JobContext;
 import io.grapevine.work.ReadinessReporter;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkResult;
 import java.io.IOException;
 import java.util.Map;
@@ -103,13 +103,13 @@ public final class HttpForwardHandler implements ReadinessReporter {
   }
 
   @Override
-  public WorkResult run(JobContext job) throws InterruptedException {
+  public WorkResult run(WorkContext job) throws InterruptedException {
     Lock turn = breaker.turnOf(job.attempt().job());
     turn.lockInterruptibly();
     try {
       Optional<String> pause = pause();
       if (pause.isPresent()) {
-        throw WorkException.deferred(pause.get());
+        throw WorkFailedException.deferred(pause.get());
       }
       return forward(job);
     } finally {
@@ -117,7 +117,7 @@ public final class HttpForwardHandler implements ReadinessReporter {
     }
   }
 
-  private WorkResult forward(JobContext job) throws InterruptedException {
+  private WorkResult forward(WorkContext job) throws InterruptedException {
     EndpointCall call = new EndpointCall(endpoint, client, slots, job);
     EndpointResponse response;
     try {
@@ -128,7 +128,7 @@ public final class HttpForwardHandler implements ReadinessReporter {
       if (call.trace().isEmpty()) {
         throw stopped;
       }
-      throw WorkException.retryable("the work was interrupted").withTrace(call.trace());
+      throw WorkFailedException.retryable("the work was interrupted").withTrace(call.trace());
     }
     health.reached();
     breaker.answered(job.attempt().job());
@@ -140,24 +140,27 @@ public final class HttpForwardHandler implements ReadinessReporter {
     throw failure(response, call.hasBegun()).withTrace(body.path("trace").stringValue(""));
   }
 
-  private WorkException failure(IOException fault, JobContext job, boolean hasBegun) {
+  private WorkFailedException failure(IOException fault, WorkContext job, boolean hasBegun) {
     String detail = endpoint + " " + BoundedHttpClient.describe(fault);
     if (health.failed(fault) && !hasBegun) {
-      return WorkException.deferred(detail);
+      return WorkFailedException.deferred(detail);
     }
     return switch (fault) {
-      case BodyTooLargeException _ -> WorkException.permanent(endpoint + ": " + fault.getMessage());
-      case ExchangeTimeoutException _, Spool.FullException _ -> WorkException.retryable(detail);
+      case BodyTooLargeException _ ->
+          WorkFailedException.permanent(endpoint + ": " + fault.getMessage());
+      case ExchangeTimeoutException _, Spool.FullException _ ->
+          WorkFailedException.retryable(detail);
       default -> {
         if (!job.isCancelled()) {
           breaker.lost(job.attempt().job());
         }
-        yield new WorkException(Failure.transientFailure(FailureCode.POSSIBLY_STARTED, detail));
+        yield new WorkFailedException(
+            Failure.transientFailure(FailureCode.POSSIBLY_STARTED, detail));
       }
     };
   }
 
-  private WorkException failure(EndpointResponse response, boolean hasBegun) {
+  private WorkFailedException failure(EndpointResponse response, boolean hasBegun) {
     // A limit or a wrong setting is a fact about the endpoint, and any other error is about the
     // job.
     String detail =
@@ -167,16 +170,16 @@ public final class HttpForwardHandler implements ReadinessReporter {
             .orElse(endpoint + " " + response.describe());
     JsonNode body = response.json();
     if (body.path("mismatch").booleanValue(false)) {
-      return new WorkException(Failure.mismatch(schemaVersion, detail));
+      return new WorkFailedException(Failure.mismatch(schemaVersion, detail));
     }
     if (!body.path("started").booleanValue(true)) {
-      return WorkException.deferred(detail);
+      return WorkFailedException.deferred(detail);
     }
     if (!response.isRetryable()) {
-      return WorkException.badInput(detail);
+      return WorkFailedException.badInput(detail);
     }
     if (!body.path("retry").booleanValue(true)) {
-      return WorkException.permanent(detail);
+      return WorkFailedException.permanent(detail);
     }
     if (response.isMisconfigured()) {
       detail += " (check the URL and the headers that its worker has for it)";

@@ -2,7 +2,7 @@ package io.grapevine.work.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkFailedException;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -54,7 +54,7 @@ public record HttpUrl(URI uri) {
   /**
    * Reads a URL of a client or of a redirect.
    *
-   * @throws WorkException (permanent) if it is not such a URL
+   * @throws WorkFailedException (permanent) if it is not such a URL
    */
   public static HttpUrl parse(String text) {
     String trimmed = text.strip();
@@ -112,9 +112,9 @@ public record HttpUrl(URI uri) {
     return (path.startsWith("/") ? "" : "/") + escape(path + text.substring(query));
   }
 
-  private static WorkException malformed(String text, String what) {
+  private static WorkFailedException malformed(String text, String what) {
     String shown = text.length() <= 200 ? text : text.substring(0, 200) + "…";
-    return WorkException.badInput("'" + shown + "' " + what);
+    return WorkFailedException.badInput("'" + shown + "' " + what);
   }
 
   private static String ascii(String host) {
@@ -133,7 +133,7 @@ public record HttpUrl(URI uri) {
   /**
    * Resolves the location of a redirect.
    *
-   * @throws WorkException (permanent) if it leads to something that is not such a URL
+   * @throws WorkFailedException (permanent) if it leads to something that is not such a URL
    */
   public HttpUrl resolve(String location) {
     String reference = location.strip().replaceAll("[\t\r\n]", "").split("#", 2)[0];

@@ -1,7 +1,7 @@
 package io.grapevine.work.http;
 
 import io.grapevine.job.Failure;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkFailedException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
@@ -37,7 +37,7 @@ public final class TargetAddresses {
    *
    * @param target the name of the target in error messages
    * @param deadline by {@link System#nanoTime}
-   * @throws WorkException if there is none; another worker may have one
+   * @throws WorkFailedException if there is none; another worker may have one
    */
   public List<InetAddress> of(String host, int port, Object target, long deadline)
       throws InterruptedException {
@@ -53,7 +53,7 @@ public final class TargetAddresses {
     }
     if (allowed.isEmpty()) {
       // Retrying at this worker is pointless, because its policy will not change during the job.
-      throw WorkException.unreachable(refused(target, reason)).after(Failure.MAX_RETRY_AFTER);
+      throw WorkFailedException.unreachable(refused(target, reason)).after(Failure.MAX_RETRY_AFTER);
     }
     return allowed;
   }
@@ -72,7 +72,7 @@ public final class TargetAddresses {
       return refusals.isEmpty() || refusals.stream().anyMatch(Optional::isEmpty)
           ? Optional.empty()
           : refusals.getLast().map(reason -> refused(host, reason));
-    } catch (WorkException unresolved) {
+    } catch (WorkFailedException unresolved) {
       return Optional.empty();
     }
   }
@@ -92,13 +92,14 @@ public final class TargetAddresses {
     try {
       return lookup.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
     } catch (TimeoutException late) {
-      throw WorkException.unreachable("the name of %s was not resolved in time".formatted(target));
+      throw WorkFailedException.unreachable(
+          "the name of %s was not resolved in time".formatted(target));
     } catch (ExecutionException failed) {
       if (failed.getCause() instanceof UnknownHostException) {
-        throw WorkException.unreachable(
+        throw WorkFailedException.unreachable(
             "the host of %s is not known to the name server".formatted(target));
       }
-      throw WorkException.unreachable("the name of %s cannot be resolved".formatted(target))
+      throw WorkFailedException.unreachable("the name of %s cannot be resolved".formatted(target))
           .causedBy(failed);
     }
   }

@@ -12,7 +12,7 @@ import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.work.TestContext;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkFailedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -59,7 +59,8 @@ class CommandHandlerTest {
   })
   void failureIsRetryableAndNamesItsCause(String script, String detail) {
     assertThat(
-            catchThrowableOfType(WorkException.class, () -> handler("sh", "-c", script).run(job))
+            catchThrowableOfType(
+                    WorkFailedException.class, () -> handler("sh", "-c", script).run(job))
                 .failure())
         .isEqualTo(Failure.transientFailure(FailureCode.WORK_FAILED, detail));
   }
@@ -73,7 +74,7 @@ class CommandHandlerTest {
     String output = lines.replace('|', '\n');
     CommandHandler handler = handler("sh", "-c", "echo \"$0\" >&2; exit 3", output);
 
-    assertThat(catchThrowableOfType(WorkException.class, () -> handler.run(job)).failure())
+    assertThat(catchThrowableOfType(WorkFailedException.class, () -> handler.run(job)).failure())
         .isEqualTo(
             Failure.transientFailure(FailureCode.WORK_FAILED, named + " (exit code 3)")
                 .with(output));
@@ -125,13 +126,13 @@ class CommandHandlerTest {
     Files.delete(program);
 
     String reason = "the command cannot be started: its program was not found";
-    assertThat(catchThrowableOfType(WorkException.class, () -> handler.run(job)).failure())
+    assertThat(catchThrowableOfType(WorkFailedException.class, () -> handler.run(job)).failure())
         .isEqualTo(Failure.transientFailure(FailureCode.DEFERRED, reason));
     assertThat(handler.readiness(Requirements.NONE)).isEqualTo(Readiness.unavailable(reason));
     assertThat(folder.resolve("type-test")).isEmptyDirectory();
 
-Files.createSymbolicLink(program, Path.of("/bin/sh"));
-await().until(() -> handler.readiness(Requirements.NONE).equals(Readiness.READY));
+    Files.createSymbolicLink(program, Path.of("/bin/sh"));
+    await().until(() -> handler.readiness(Requirements.NONE).equals(Readiness.READY));
   }
 
   private CommandHandler handler(String... arguments) {

@@ -11,9 +11,9 @@ import io.grapevine.job.Progress;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.RawServer;
-import io.grapevine.work.JobContext;
 import io.grapevine.work.TestContext;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkFailedException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -65,7 +65,7 @@ class EndpointCallTest {
     }
   }
 
-  private Content run(JobContext job) throws Exception {
+  private Content run(WorkContext job) throws Exception {
     HttpEndpoint endpoint =
         HttpForwardHandlerTest.endpoint(server.url("/a/work?x"), Map.of("X-Api-Key", "secret"));
     return new HttpForwardHandler(endpoint, client, new EndpointSlots(endpoint, client))
@@ -115,7 +115,7 @@ class EndpointCallTest {
     answers.add("503 Service Unavailable\nRetry-After: 7\nContent-Type: text/plain\n\nno paper");
     assertThatThrownBy(() -> run(TestContext.of("{}")))
         .isInstanceOfSatisfying(
-            WorkException.class,
+            WorkFailedException.class,
             failed -> {
               assertThat(failed.failure().code()).isEqualTo(FailureCode.WORK_FAILED);
               assertThat(failed.failure().retryable()).isTrue();
@@ -131,7 +131,7 @@ class EndpointCallTest {
       answers.add(answer);
       assertThatThrownBy(() -> run(TestContext.of("{}")))
           .isInstanceOfSatisfying(
-              WorkException.class,
+              WorkFailedException.class,
               failed -> assertThat(failed.failure().code()).isEqualTo(FailureCode.THROTTLED));
     }
   }
@@ -161,7 +161,7 @@ class EndpointCallTest {
     answers.add("");
     assertThatThrownBy(() -> run(TestContext.of("{}")))
         .isInstanceOfSatisfying(
-            WorkException.class, lost -> assertThat(lost.failure().retryable()).isTrue());
+            WorkFailedException.class, lost -> assertThat(lost.failure().retryable()).isTrue());
     assertThat(requestLines()).hasSize(7).endsWith("GET /runs/1", "DELETE /runs/1");
   }
 
@@ -179,7 +179,7 @@ class EndpointCallTest {
     assertThatThrownBy(call::get)
         .cause()
         .isInstanceOfSatisfying(
-            WorkException.class,
+            WorkFailedException.class,
             stopped -> assertThat(stopped.failure().stackTrace()).isEqualTo("line 7"));
     assertThat(job.logged()).hasToString("bye");
   }
@@ -238,7 +238,7 @@ class EndpointCallTest {
       assertThatThrownBy(() -> run(TestContext.of("{}")))
           .hasMessageContaining("leads to another host")
           .isInstanceOfSatisfying(
-              WorkException.class, wrong -> assertThat(wrong.failure().retryable()).isTrue());
+              WorkFailedException.class, wrong -> assertThat(wrong.failure().retryable()).isTrue());
       assertThat(other.requests()).isEmpty();
     }
   }
@@ -251,7 +251,7 @@ class EndpointCallTest {
   }
 
   /** Keeps what it hears. */
-  private record WatchedContext(TestContext context, List<Progress> heard) implements JobContext {
+  private record WatchedContext(TestContext context, List<Progress> heard) implements WorkContext {
     @Override
     public void log(String text) {
       context.log(text);

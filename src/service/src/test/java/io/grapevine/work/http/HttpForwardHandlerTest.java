@@ -18,7 +18,7 @@ import io.grapevine.testing.RawServer;
 import io.grapevine.testing.Runners;
 import io.grapevine.work.Runs;
 import io.grapevine.work.TestContext;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
@@ -106,7 +106,7 @@ class HttpForwardHandlerTest {
 
   private Failure failureOf(String url) {
     return catchThrowableOfType(
-            WorkException.class, () -> handler(url).run(TestContext.of("{\"a\": 1}")))
+            WorkFailedException.class, () -> handler(url).run(TestContext.of("{\"a\": 1}")))
         .failure();
   }
 
@@ -248,7 +248,7 @@ class HttpForwardHandlerTest {
             })) {
       TestContext hurried = new TestContext(Runs.json("1"), Duration.ofMillis(300));
       assertThatThrownBy(() -> handler(raw.url("/")).run(hurried))
-          .isInstanceOf(WorkException.class)
+          .isInstanceOf(WorkFailedException.class)
           .hasMessageContaining("in the time of the job");
       assertThat(raw.disconnected().await(10, TimeUnit.SECONDS)).isTrue();
     }
@@ -341,7 +341,7 @@ class HttpForwardHandlerTest {
     TestContext job = TestContext.of("1");
 
     Failure failure =
-        catchThrowableOfType(WorkException.class, () -> handler(url().toString()).run(job))
+        catchThrowableOfType(WorkFailedException.class, () -> handler(url().toString()).run(job))
             .failure();
 
     assertThat(failure.detail()).isEqualTo("no paper");

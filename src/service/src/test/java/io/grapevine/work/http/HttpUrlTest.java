@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.job.FailureCode;
 import io.grapevine.testing.Randomised;
-import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkFailedException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -63,7 +63,7 @@ class HttpUrlTest {
   void invalidUrlIsRefused(String text) {
     assertThatThrownBy(() -> HttpUrl.parse(text))
         .isInstanceOfSatisfying(
-            WorkException.class,
+            WorkFailedException.class,
             refused -> {
               assertThat(refused.failure().code()).isEqualTo(FailureCode.INPUT_REJECTED);
               assertThat(refused.failure().retryable()).isFalse();
@@ -94,8 +94,9 @@ class HttpUrlTest {
     HttpUrl page = HttpUrl.parse("http://example.com/");
 
     assertThatThrownBy(() -> HttpUrl.parse("http://" + host + ":8080/"))
-        .isInstanceOf(WorkException.class);
-    assertThatThrownBy(() -> page.resolve("//" + host + "/")).isInstanceOf(WorkException.class);
+        .isInstanceOf(WorkFailedException.class);
+    assertThatThrownBy(() -> page.resolve("//" + host + "/"))
+        .isInstanceOf(WorkFailedException.class);
   }
 
   @ParameterizedTest
@@ -120,7 +121,7 @@ class HttpUrlTest {
     longest += "a".repeat(HttpUrl.MAX_LENGTH - longest.length());
     assertThat(HttpUrl.parse(longest)).hasToString(longest);
     String tooLong = longest + "a";
-    assertThatThrownBy(() -> HttpUrl.parse(tooLong)).isInstanceOf(WorkException.class);
+    assertThatThrownBy(() -> HttpUrl.parse(tooLong)).isInstanceOf(WorkFailedException.class);
   }
 
   @ParameterizedTest
@@ -150,7 +151,7 @@ class HttpUrlTest {
   @ValueSource(strings = {"file:///etc/passwd", "ftp://h/", "//user@h/", "data:text/html,x"})
   void redirectToAnotherSchemeIsRefused(String location) throws Exception {
     HttpUrl from = HttpUrl.parse("http://h.example/a/b?q=1");
-    assertThatThrownBy(() -> from.resolve(location)).isInstanceOf(WorkException.class);
+    assertThatThrownBy(() -> from.resolve(location)).isInstanceOf(WorkFailedException.class);
   }
 
   @Test
@@ -166,7 +167,7 @@ class HttpUrlTest {
               }
               try {
                 HttpUrl.parse(text.toString()).resolve(text.substring(Math.min(8, text.length())));
-              } catch (WorkException expected) {
+              } catch (WorkFailedException expected) {
                 assertThat(expected.failure().retryable()).isFalse();
               }
             });

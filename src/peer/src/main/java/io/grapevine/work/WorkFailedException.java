@@ -11,36 +11,36 @@ import java.time.Duration;
  * <p>The exception is unchecked, because Spring does not roll a transaction back on a checked
  * exception.
  */
-public final class WorkException extends RuntimeException {
+public final class WorkFailedException extends RuntimeException {
   private Failure failure;
 
   /** For a failure that the methods below cannot express. */
-  public WorkException(Failure failure) {
+  public WorkFailedException(Failure failure) {
     super(failure.detail());
     this.failure = failure;
   }
 
   /** The payload is invalid. Final: no other worker tries. */
-  public static WorkException badInput(String detail) {
-    return new WorkException(Failure.permanent(FailureCode.INPUT_REJECTED, detail));
+  public static WorkFailedException badInput(String detail) {
+    return new WorkFailedException(Failure.permanent(FailureCode.INPUT_REJECTED, detail));
   }
 
   /** The work failed and would fail at every worker. Final. */
-  public static WorkException permanent(String detail) {
-    return new WorkException(Failure.permanent(FailureCode.WORK_FAILED, detail));
+  public static WorkFailedException permanent(String detail) {
+    return new WorkFailedException(Failure.permanent(FailureCode.WORK_FAILED, detail));
   }
 
   /** The work failed, but may succeed at another worker or later. */
-  public static WorkException retryable(String detail) {
-    return new WorkException(Failure.transientFailure(FailureCode.WORK_FAILED, detail));
+  public static WorkFailedException retryable(String detail) {
+    return new WorkFailedException(Failure.transientFailure(FailureCode.WORK_FAILED, detail));
   }
 
   /**
    * This worker cannot reach what the job needs, but another one may. This hardly lowers the
    * worker's reputation.
    */
-  public static WorkException unreachable(String detail) {
-    return new WorkException(Failure.transientFailure(FailureCode.UNREACHABLE, detail));
+  public static WorkFailedException unreachable(String detail) {
+    return new WorkFailedException(Failure.transientFailure(FailureCode.UNREACHABLE, detail));
   }
 
   /**
@@ -49,13 +49,13 @@ public final class WorkException extends RuntimeException {
    * requester pauses these jobs for the time of {@link #after}, or a second, and then finds a pace
    * that the service allows.
    */
-  public static WorkException throttled(String detail) {
-    return new WorkException(Failure.transientFailure(FailureCode.THROTTLED, detail));
+  public static WorkFailedException throttled(String detail) {
+    return new WorkFailedException(Failure.transientFailure(FailureCode.THROTTLED, detail));
   }
 
   /** Like {@link #throttled}, but only this job pauses. */
-  public static WorkException deferred(String detail) {
-    return new WorkException(Failure.transientFailure(FailureCode.DEFERRED, detail));
+  public static WorkFailedException deferred(String detail) {
+    return new WorkFailedException(Failure.transientFailure(FailureCode.DEFERRED, detail));
   }
 
   /**
@@ -65,7 +65,7 @@ public final class WorkException extends RuntimeException {
    * @param pause at most a day; a longer one is shortened. With {@link #unreachable}, a day means
    *     that no job waits for this worker
    */
-  public WorkException after(Duration pause) {
+  public WorkFailedException after(Duration pause) {
     failure =
         new Failure(
             failure.code(),
@@ -78,13 +78,13 @@ public final class WorkException extends RuntimeException {
   }
 
   /** Sets the stack trace that is stored with the attempt. */
-  public WorkException withTrace(String trace) {
+  public WorkFailedException withTrace(String trace) {
     failure = failure.with(trace);
     return this;
   }
 
   /** Sets the cause for the worker's log. The client does not see it. */
-  public WorkException causedBy(Throwable cause) {
+  public WorkFailedException causedBy(Throwable cause) {
     initCause(cause);
     return this;
   }

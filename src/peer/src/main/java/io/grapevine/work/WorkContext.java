@@ -17,7 +17,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** The job that a handler runs. Thread-safe. */
-public interface JobContext {
+public interface WorkContext {
   /**
    * The job and the number of this attempt. The number leaves out awards whose work never began,
    * such as those that met a rate limit.
@@ -111,26 +111,27 @@ public interface JobContext {
   /**
    * The payload as a JSON tree. For a large one, this waits until the worker has the memory.
    *
-   * @throws WorkException (permanent) if it is not JSON
+   * @throws WorkFailedException (permanent) if it is not JSON
    */
   default JsonNode payloadTree() {
     try {
       return JsonMapper.shared().readTree(payload().bytes().stream());
     } catch (JacksonException notJson) {
-      throw WorkException.badInput("the payload is not JSON: " + notJson.getOriginalMessage());
+      throw WorkFailedException.badInput(
+          "the payload is not JSON: " + notJson.getOriginalMessage());
     }
   }
 
   /**
    * The payload as a record or class of the handler's own.
    *
-   * @throws WorkException (permanent) if it does not fit
+   * @throws WorkFailedException (permanent) if it does not fit
    */
   default <T> T payloadAs(Class<T> form) {
     try {
       return JsonMapper.shared().readValue(payload().bytes().stream(), form);
     } catch (JacksonException unfit) {
-      throw WorkException.badInput("the payload does not fit: " + unfit.getOriginalMessage());
+      throw WorkFailedException.badInput("the payload does not fit: " + unfit.getOriginalMessage());
     }
   }
 }
