@@ -72,16 +72,22 @@ final class HeldJobs {
     if (jobs.size() >= MAX_JOBS || memory >= MAX_MEMORY) {
       return false;
     }
-    Held job = new Held(award, bid, context.now(), context.now().plus(leaseOf(award)), null);
-    jobs.put(award.assignment(), job);
-    count(job, 1);
-    lookSoon(job);
+    put(award, bid);
     context.bids.used(bid, context.now());
     context.emit(new WorkerEffect.ConfirmAward(award.assignment(), true));
     return true;
   }
 
-  private static Duration leaseOf(WorkerEvent.AwardReceived award) {
+  /** Holds a job whose award is confirmed, and whose payload has yet to come. */
+void put(WorkerEvent.AwardReceived award, Reservation bid) {
+Held job = new Held(award, bid, context.now(), context.now().plus(leaseOf(award)), null);
+jobs.put(award.assignment(), job);
+count(job, 1);
+lookSoon(job); }
+
+boolean hasPayloadFor(Reservation.Purpose purpose) { return waitingFor(purpose).anyMatch(it -> it.payload != null); }
+
+private static Duration leaseOf(WorkerEvent.AwardReceived award) {
     return Comparables.max(
         OpenAttempt.MIN_LEASE, Comparables.min(award.lease(), OpenAttempt.MAX_LEASE));
   }

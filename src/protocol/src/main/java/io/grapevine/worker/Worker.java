@@ -1,5 +1,6 @@
 package io.grapevine.worker;
 
+import java.util.Objects;
 import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.job.Client;
@@ -161,7 +162,7 @@ public final class Worker {
       case WorkerEvent.PayloadReceived(Assignment id, Content payload) ->
           find(id)
               .ifPresentOrElse(
-                  one -> payloadReceived(one, payload), () -> held.payloadArrived(id, payload));
+                  one -> payloadReceived(one, payload), () -> heldPayloadReceived(id, payload));
       case WorkerEvent.ProgressMade(Assignment id, Progress progress) ->
           running(id).ifPresent(one -> progressMade(one, progress));
       case WorkerEvent.RunCompleted done ->
@@ -310,7 +311,18 @@ public final class Worker {
     }
   }
 
-  private void begin(HeldJobs.Held job) {
+  /** Payloads overtake each other, so a held job changes places with one whose slot still waits for its payload. */
+private void heldPayloadReceived(Assignment assignment, Content payload) {
+held.payloadArrived(assignment, payload);
+for (OpenAttempt idle : all(each -> !each.isRunning())) {
+WorkerEvent.AwardReceived award = Objects.requireNonNull(idle.awaited);
+if (award.mayWait() && held.hasPayloadFor(idle.bid.purpose())) {
+open.remove(idle.assignment);
+context.payloadBytes -= idle.largePayloadSize;
+held.put(award, idle.bid);
+begin(held.next(idle.bid.purpose())); } } }
+
+private void begin(HeldJobs.Held job) {
     OpenAttempt attempt = accept(job.award(), job.bid());
     attempt.connected(job.award().lease(), context.now());
     if (job.payload() != null) {
