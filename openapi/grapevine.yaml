@@ -335,7 +335,7 @@ paths:
       summary: Show a job
       description: >-
         Any peer answers. A job is for its submitter, its readers and the administrators of its peer. For other clients,
-        or if its requester cannot be reached, the answer has only what the outcome told all peers, and outcomeOnly is
+        or if its requester cannot be reached, the answer has only what the broadcast outcome says, and outcomeOnly is
         true.
       security: [{key: [read]}]
       parameters:
@@ -3193,7 +3193,7 @@ components:
           type: boolean
           description: >-
             True if the job is that of another client, or its requester cannot be reached. Then the answer has only what
-            the outcome told all peers; everything else is null or empty.
+            the broadcast outcome says; everything else is null or empty.
       required:
         [after, attemptTimeout, attempts, backoff, bids, callback, callbackStatus, children, concurrencyKey, concurrencyLimit,
         delivery, error, failure, finishedAt, preferredWorker, id, labels, maxAttempts, nextAttemptAt, outcomeOnly, parent,

@@ -503,9 +503,14 @@ final class Safety {
             .count();
     int needed =
         switch (failure.code()) {
-          // The same code ends a job whose pause after a real failure would outlast its timeout.
+          // The same code ends a job whose pause after a failure or a rate limit would outlast its
+          // timeout.
           case ATTEMPTS_EXHAUSTED ->
-              failure.detail().contains("The next retry may begin") ? 1 : job.spec().maxAttempts();
+              !failure.detail().contains("The next retry may begin")
+                  ? job.spec().maxAttempts()
+                  : job.attempts().stream().anyMatch(one -> one.detail().equals("slow down"))
+                      ? 0
+                      : 1;
           case POSSIBLY_STARTED, WORK_FAILED -> 1;
           default -> 0;
         };

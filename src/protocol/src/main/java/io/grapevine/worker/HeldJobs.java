@@ -79,15 +79,18 @@ final class HeldJobs {
   }
 
   /** Holds a job whose award is confirmed, and whose payload has yet to come. */
-void put(WorkerEvent.AwardReceived award, Reservation bid) {
-Held job = new Held(award, bid, context.now(), context.now().plus(leaseOf(award)), null);
-jobs.put(award.assignment(), job);
-count(job, 1);
-lookSoon(job); }
+  void put(WorkerEvent.AwardReceived award, Reservation bid) {
+    Held job = new Held(award, bid, context.now(), context.now().plus(leaseOf(award)), null);
+    jobs.put(award.assignment(), job);
+    count(job, 1);
+    lookSoon(job);
+  }
 
-boolean hasPayloadFor(Reservation.Purpose purpose) { return waitingFor(purpose).anyMatch(it -> it.payload != null); }
+  boolean hasPayloadFor(Reservation.Purpose purpose) {
+    return waitingFor(purpose).anyMatch(it -> it.payload != null);
+  }
 
-private static Duration leaseOf(WorkerEvent.AwardReceived award) {
+  private static Duration leaseOf(WorkerEvent.AwardReceived award) {
     return Comparables.max(
         OpenAttempt.MIN_LEASE, Comparables.min(award.lease(), OpenAttempt.MAX_LEASE));
   }

@@ -1,6 +1,5 @@
 package io.grapevine.worker;
 
-import java.util.Objects;
 import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.job.Client;
@@ -19,6 +18,7 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
@@ -311,18 +311,24 @@ public final class Worker {
     }
   }
 
-  /** Payloads overtake each other, so a held job changes places with one whose slot still waits for its payload. */
-private void heldPayloadReceived(Assignment assignment, Content payload) {
-held.payloadArrived(assignment, payload);
-for (OpenAttempt idle : all(each -> !each.isRunning())) {
-WorkerEvent.AwardReceived award = Objects.requireNonNull(idle.awaited);
-if (award.mayWait() && held.hasPayloadFor(idle.bid.purpose())) {
-open.remove(idle.assignment);
-context.payloadBytes -= idle.largePayloadSize;
-held.put(award, idle.bid);
-begin(held.next(idle.bid.purpose())); } } }
+  /**
+   * Payloads overtake each other, so a held job changes places with one whose slot still waits for
+   * its payload.
+   */
+  private void heldPayloadReceived(Assignment assignment, Content payload) {
+    held.payloadArrived(assignment, payload);
+    for (OpenAttempt idle : all(each -> !each.isRunning())) {
+      WorkerEvent.AwardReceived award = Objects.requireNonNull(idle.awaited);
+      if (award.mayWait() && held.hasPayloadFor(idle.bid.purpose())) {
+        open.remove(idle.assignment);
+        context.payloadBytes -= idle.largePayloadSize;
+        held.put(award, idle.bid);
+        begin(held.next(idle.bid.purpose()));
+      }
+    }
+  }
 
-private void begin(HeldJobs.Held job) {
+  private void begin(HeldJobs.Held job) {
     OpenAttempt attempt = accept(job.award(), job.bid());
     attempt.connected(job.award().lease(), context.now());
     if (job.payload() != null) {

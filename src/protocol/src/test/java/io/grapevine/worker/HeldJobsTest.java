@@ -197,9 +197,11 @@ class HeldJobsTest {
     assertThat(shared.completed(2).lines()).contains("start #3");
   }
 
-@Test void jobWithItsPayloadTakesTheSlotOfOneThatStillWaitsForItsOwn() {
-fixture.hold(2).hold(3).completed(1);
-assertThat(fixture.payload(3, 1).lines()).containsExactly("start #3");
-assertThat(fixture.payload(2, 1).lines()).isEmpty();
-assertThat(fixture.completed(3).lines()).contains("start #2"); }
+  @Test
+  void jobWithItsPayloadTakesTheSlotOfOneThatStillWaitsForItsOwn() {
+    fixture.hold(2).hold(3).completed(1);
+    assertThat(fixture.payload(3, 1).lines()).containsExactly("start #3");
+    assertThat(fixture.payload(2, 1).lines()).isEmpty();
+    assertThat(fixture.completed(3).lines()).contains("start #2");
+  }
 }

@@ -74,6 +74,7 @@ class JobInterceptorTest {
     }
 
     @JobHandler("print")
+    @SuppressWarnings("DoNotCallSuggester")
     void print() throws IOException {
       throw new IOException("no paper");
     }
