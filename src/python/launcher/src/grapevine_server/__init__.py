@@ -27,5 +27,8 @@ def main() -> None:
     is_peer = not arguments or arguments[0].startswith("-") or arguments[0] in ("serve", "work")
     if not is_peer:
         options.append("-XX:TieredStopAtLevel=1")
+    if arguments[:1] == ["work"]:
+        # By default the heap begins at a share of the machine's memory, which the tasks need more.
+        options.append("-Xms48m")
     os.environ.setdefault("GRAPEVINE_PYTHON", sys.executable)
     os.execv(JAVA, [str(JAVA), *options, *jar_options(is_peer), *arguments])
