@@ -210,8 +210,9 @@ def check_ticks(history):
 @invariant
 def check_idempotency(history):
     """A submission or a retry makes at most one job, however often it is sent."""
+    # Children inherit the label of their parent's request, and check_children counts them.
     for origin, jobs in group(
-        history.jobs.values(), lambda job: job["retryOf"] or job["labels"].get("request")
+        history.jobs.values(), lambda job: job["retryOf"] or (None if job["parent"] else job["labels"].get("request"))
     ).items():
         if len(jobs) > 1:
             yield f"the request or retry {origin} made {len(jobs)} jobs"
