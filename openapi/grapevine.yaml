@@ -1130,7 +1130,7 @@ paths:
             schema: {type: string}
             examples: {echo: {value: "{\"n\":1}\n{\"n\":2}\n"}}
           application/vnd.grapevine.children:
-            schema: {type: string, format: binary}
+            schema: {type: string}
             examples: {echo: {value: "{\"payload\":1}\n{\"payload\":2}\n"}}
         required: true
       responses:
@@ -1609,10 +1609,7 @@ paths:
         content:
           application/json:
             schema: {$ref: "#/components/schemas/InvitationRequest"}
-            examples:
-              worker: {summary: One worker for two types, value: {types: [read-page, embed]}}
-              pool: {summary: Any number of workers, value: {types: [embed], pool: gpus}}
-              member: {summary: A full member, value: {member: true}}
+            example: {types: [read-page, embed]}
         required: true
       responses:
         "201":
@@ -1754,8 +1751,7 @@ paths:
         content:
           application/json:
             schema: {$ref: "#/components/schemas/MemberRights"}
-            examples:
-              worker: {summary: Only one type, value: {types: [embed]}}
+            example: {types: [embed]}
         required: true
       responses:
         "204":
