@@ -48,6 +48,8 @@ public record Rights(List<WorkType> types, String pool) {
   }
 
   /**
+   * Reads the form of {@link #toText}.
+   *
    * @throws IllegalArgumentException if the text is malformed
    */
   public static Rights parse(String text) {

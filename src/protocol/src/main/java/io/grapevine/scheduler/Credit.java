@@ -160,9 +160,11 @@ final class Credit {
             Math.min(fitting(payloadSize), fitting(latest.resultSize())));
   }
 
-  private static long fitting(long size) {
-    return Math.min(
-        Bid.MAX_HELD, (size > Bytes.MAX_PIECE ? DISK_BUDGET : MEMORY_BUDGET) / Math.max(1, size));
+  private static int fitting(long size) {
+    return (int)
+        Math.min(
+            Bid.MAX_HELD,
+            (size > Bytes.MAX_PIECE ? DISK_BUDGET : MEMORY_BUDGET) / Math.max(1, size));
   }
 
   /** Whether so many attempts are more than the worker has slots for. */

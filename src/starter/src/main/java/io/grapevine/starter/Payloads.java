@@ -148,7 +148,8 @@ final class Payloads {
     if (value == null) {
       return;
     }
-    if (declared.getContentType() instanceof JavaType element) {
+    JavaType element = declared.getContentType();
+    if (element != null) {
       elementsOf(value).forEach(it -> requireWhole(it, element, seen));
     } else if (!isOfJdk(declared.getRawClass())
         && declared.getRawClass().isInstance(value)

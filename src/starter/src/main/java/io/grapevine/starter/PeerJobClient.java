@@ -64,7 +64,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.dao.DataAccessException;
 import org.springframework.util.Assert;
-import tools.jackson.databind.JavaType;
 
 /** The {@link JobClient} that calls the peer of this process directly. */
 final class PeerJobClient implements JobClient, SmartLifecycle {
@@ -137,8 +136,8 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     byte[] written = json.write(payload);
     if (parts.get().handlers().handler(new WorkType(type)).orElse(null)
             instanceof MethodHandler method
-        && method.payloadType() instanceof JavaType declared) {
-      json.requireWhole(payload, declared);
+        && method.payloadType() != null) {
+      json.requireWhole(payload, method.payloadType());
     }
     return written;
   }

@@ -91,7 +91,8 @@ public final class Newcomer {
   /** Whether the file shows that a peer has used this very invitation, so that it is spent. */
   public static boolean hasRedeemed(Invitation invitation, PeerId self, MembershipFile file) {
     Invitation.Ticket ticket = invitation.ticket();
-    if (poolProof(ticket, self) instanceof Statement proof) {
+    Statement proof = poolProof(ticket, self);
+    if (proof != null) {
       return read(file).map(NetworkState::poolProof).filter(proof::equals).isPresent();
     }
     return ticket != null
