@@ -193,8 +193,8 @@
       </build>
     </profile>
     <profile>
-      <!-- Builds everything, and then src/test runs a main class of the tests: docs/develop/benchmarks.md, docs/develop/fuzzing.md -->
-      <id>benchmark</id>
+      <!-- Builds everything, and then src/test runs a main class of the tests: docs/develop/simulations.md, docs/develop/fuzzing.md -->
+      <id>run-main</id>
       <properties><skipTests>true</skipTests></properties>
       <build><defaultGoal>package</defaultGoal></build>
     </profile>

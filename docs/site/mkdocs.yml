@@ -127,4 +127,3 @@ nav:
           - develop/fuzzing.md
           - develop/gossip-simulation.md
           - develop/jvm-libp2p.md
-          - develop/stack-benchmark.md

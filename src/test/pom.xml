@@ -12,7 +12,7 @@
 
   <artifactId>grapevine-test</artifactId>
   <name>Grapevine system tests</name>
-  <description>Tests that need several modules, real peers or a browser, and the benchmarks.</description>
+  <description>Tests that need several modules, real peers or a browser.</description>
 
   <properties>
     <maven.install.skip>true</maven.install.skip>
@@ -68,12 +68,10 @@
 
   <profiles>
     <profile>
-      <!-- Runs a main class of the tests: docs/develop/benchmarks.md, docs/develop/fuzzing.md -->
-      <id>benchmark</id>
+      <!-- Runs a main class of the tests: docs/develop/simulations.md, docs/develop/fuzzing.md -->
+      <id>run-main</id>
       <properties>
-        <benchmark>ServiceBenchmark</benchmark>
-        <benchmark.class>io.grapevine.benchmark.${benchmark}</benchmark.class>
-        <benchmark.options/>
+        <main.args/>
       </properties>
       <dependencies>
         <dependency><groupId>com.code-intelligence</groupId><artifactId>jazzer</artifactId><version>0.30.0</version><scope>test</scope></dependency>
@@ -84,11 +82,10 @@
             <groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.6.4</version>
             <executions>
               <execution>
-                <id>benchmark</id><phase>package</phase><goals><goal>exec</goal></goals>
+                <id>run-main</id><phase>package</phase><goals><goal>exec</goal></goals>
                 <configuration>
                   <executable>java</executable><workingDirectory>${root}</workingDirectory><classpathScope>test</classpathScope>
-                  <commandlineArgs>-Xmx3g "-Dbenchmark.jar=${dist}/grapevine.jar" --enable-native-access=ALL-UNNAMED
-                    -classpath %classpath ${benchmark.class} ${benchmark.options}</commandlineArgs>
+                  <commandlineArgs>-Xmx3g --enable-native-access=ALL-UNNAMED -classpath %classpath ${main.class} ${main.args}</commandlineArgs>
                 </configuration>
               </execution>
             </executions>
@@ -97,12 +94,11 @@
       </build>
     </profile>
     <profile>
-      <!-- The tests of the adapter that need the packaged jar or the benchmarks. -->
+      <!-- The tests of the adapter that need the packaged jar. -->
       <id>jvm-libp2p</id>
       <build>
         <!-- Without the profile, these classes could not be loaded. -->
         <directory>${project.basedir}/target/jvm-libp2p</directory>
-        <testResources><testResource><directory>jvm-libp2p/resources</directory></testResource></testResources>
         <plugins>
           <plugin>
             <groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId>

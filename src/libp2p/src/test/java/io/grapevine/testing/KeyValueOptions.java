@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
 
-/** Options of benchmarks and simulations, given as {@code key=value}; every key has a default. */
+/** Options of simulations, given as {@code key=value}; every key has a default. */
 public final class KeyValueOptions {
   private final Map<String, String> values;
 

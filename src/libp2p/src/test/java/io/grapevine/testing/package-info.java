@@ -1,6 +1,6 @@
 /**
  * Tools for tests of every package: the runner for properties over random values, samples of jobs,
- * options of benchmarks and simulations.
+ * options of simulations.
  */
 @NullMarked
 package io.grapevine.testing;

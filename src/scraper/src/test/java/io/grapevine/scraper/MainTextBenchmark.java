@@ -26,8 +26,8 @@ import tools.jackson.databind.json.JsonMapper;
 /**
  * How much of the main text of real pages is found, and how much else. The pages and their texts
  * are those of three public benchmarks, which are cloned first; each has its own measure. Run with
- * {@code ./mvnw -q -Pbenchmark -Dbenchmark.class=io.grapevine.scraper.MainTextBenchmark
- * -Dbenchmark.options="DIRECTORY…"}.
+ * {@code ./mvnw -q -Prun-main -Dmain.class=io.grapevine.scraper.MainTextBenchmark
+ * -Dmain.args="DIRECTORY…"}.
  */
 public final class MainTextBenchmark {
   private static final HtmlContent.Limits LIMITS = new HtmlContent.Limits(1_000_000, 0, 0);

@@ -4,9 +4,9 @@ import java.time.Duration;
 import java.util.Locale;
 
 /**
- * Runs scenarios and prints their results. Run with {@code ./mvnw -q -Pbenchmark
- * -Dbenchmark.class=io.grapevine.libp2p.gossip.simulation.GossipSimulation}; {@link Options} are
- * given as {@code -Dbenchmark.options="peers=5000 scenarios=calm seed=1"}.
+ * Runs scenarios and prints their results. Run with {@code ./mvnw -q -Prun-main
+ * -Dmain.class=io.grapevine.libp2p.gossip.simulation.GossipSimulation}; {@link Options} are given
+ * as {@code -Dmain.args="peers=5000 scenarios=calm seed=1"}.
  */
 public final class GossipSimulation {
 
