@@ -35,6 +35,11 @@
 
   <properties>
     <java.version>25</java.version>
+    <!-- Java's only API for signals is sun.misc.Signal, which JEP 260 keeps available. The compiler's option -XDignore.symbol.file
+         stops the warning about it, but works only with source and target in place of release. -->
+    <maven.compiler.release/>
+    <maven.compiler.source>${java.version}</maven.compiler.source>
+    <maven.compiler.target>${java.version}</maven.compiler.target>
     <jmdns.version>3.6.5</jmdns.version>
     <standardwebhooks.version>1.3.0</standardwebhooks.version>
     <project.build.outputTimestamp>2026-11-23T00:00:00Z</project.build.outputTimestamp>
@@ -89,13 +94,17 @@
           <artifactId>maven-compiler-plugin</artifactId>
           <configuration>
             <fork>true</fork><showWarnings>false</showWarnings>
-            <compilerArgs>-J-XX:TieredStopAtLevel=1,-J-XX:+UseSerialGC,-J-Xms1g,-J-XX:+IgnoreUnrecognizedVMOptions,-J-XX:+UseTransparentHugePages</compilerArgs>
+            <compilerArgs>
+              <arg>-XDignore.symbol.file</arg>
+              <arg>-J-XX:TieredStopAtLevel=1</arg><arg>-J-XX:+UseSerialGC</arg><arg>-J-Xms1g</arg>
+              <arg>-J-XX:+IgnoreUnrecognizedVMOptions</arg><arg>-J-XX:+UseTransparentHugePages</arg><arg>-J-Xlog:pagesize=off</arg>
+            </compilerArgs>
           </configuration>
           <executions>
             <execution>
               <id>default-compile</id>
               <configuration>
-                <annotationProcessorPaths>
+                <annotationProcessorPaths combine.children="append">
                   <path><groupId>org.springframework.boot</groupId><artifactId>spring-boot-configuration-processor</artifactId></path>
                 </annotationProcessorPaths>
               </configuration>
@@ -167,6 +176,64 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- Checks the format, and compiles with Error Prone and NullAway. Every warning is an error. -->
+      <id>lint</id>
+      <properties><maven.compiler.failOnWarning>true</maven.compiler.failOnWarning></properties>
+      <build>
+        <defaultGoal>process-test-classes</defaultGoal>
+        <plugins>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId>
+            <inherited>false</inherited>
+            <executions><execution><phase>validate</phase><goals><goal>check</goal></goals></execution></executions>
+          </plugin>
+          <plugin>
+            <!-- The compiler would not look at sources that a build without this profile has already compiled. -->
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>unchecked-classes</id><phase>initialize</phase><goals><goal>clean</goal></goals>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset><directory>${project.build.outputDirectory}</directory></fileset>
+                    <fileset><directory>${project.build.testOutputDirectory}</directory></fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <showWarnings>true</showWarnings>
+              <annotationProcessorPaths>
+                <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>2.52.0</version></path>
+                <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>0.14.3</version></path>
+              </annotationProcessorPaths>
+              <compilerArgs combine.children="append">
+                <arg>-Xlint:all,-serial,-classfile,-path,-processing</arg>
+                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-(test-)?sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -XepOpt:NullAway:HandleTestAssertionLibraries=true</arg>
+                <!-- Error Prone needs the rest. -->
+                <arg>-XDcompilePolicy=simple</arg><arg>-XDaddTypeAnnotationsToSymbol=true</arg><arg>--should-stop=ifError=FLOW</arg>
+                <arg>-J-XX:ReservedCodeCacheSize=300m</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
+              </compilerArgs>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <!-- Runs tests on the classes of an earlier build, and compiles nothing. The scripts in .ci use it. -->
       <id>prebuilt</id>

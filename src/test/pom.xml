@@ -31,13 +31,10 @@
     <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-llm</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-scraper</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
 
-    <!-- The last two review the sources: see SourceReviewTest. -->
     <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.seleniumhq.selenium</groupId><artifactId>selenium-chrome-driver</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><version>1.5.0</version><scope>test</scope></dependency>
     <dependency><groupId>org.cryptomator</groupId><artifactId>jfuse</artifactId><version>0.7.3</version><scope>test</scope></dependency>
-    <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>2.52.0</version><scope>test</scope></dependency>
-    <dependency><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>0.14.3</version><scope>test</scope></dependency>
   </dependencies>
 
   <build>
