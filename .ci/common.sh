@@ -1,8 +1,7 @@
 # The functions that .ci/run and .ci/nightly share. Both source this file in the root of the repository.
 #
-# As root they install the programs that the checks need. Where ../shared/tools is, it makes the Docker engine, helm, model servers and
-# Kubernetes; elsewhere the machine's own are used.
-tools=../shared/tools
+# As root they install the programs that the checks need.
+source .ci/tools.sh
 image=grapevine:ci
 failed=() skipped=()
 # Go's own installer and install_helm use these folders. A Go from 1.21 on then fetches the release that go.mod names.
@@ -11,8 +10,6 @@ export PATH=$PATH:/usr/local/go/bin:$HOME/.local/bin GOTOOLCHAIN=auto
 is_root() { [ "$(id -u)" = 0 ]; }
 
 has() { command -v "$1" >/dev/null; }
-
-has_tool() { is_root && [ -x "$tools/$1" ]; }
 
 has_postgres() { command -v initdb || compgen -G '/usr/lib/postgresql/*/bin/initdb'; }
 
@@ -59,15 +56,6 @@ select_java() {
   done
 }
 
-start_engine() {
-  if has_tool docker; then "$tools/docker"; fi
-  docker info >/dev/null
-}
-
-install_helm() {
-  if ! command -v helm >/dev/null && [ -x "$tools/helm" ]; then "$tools/helm" "$HOME/.local/bin"; fi
-}
-
 # Installs these Debian packages and those that the JUnit tests need. Any other system has to have Chromium or Chrome with its driver
 # already, and PostgreSQL or Docker.
 install_programs() {
@@ -100,12 +88,10 @@ system_test() { target/venv/bin/pytest "src/test/system/$1" "${@:2}"; }
 build_wheels() { python3 -m pip wheel -q --no-deps --wheel-dir target src/python src/python/launcher; }
 
 build_image() {
-  local docker=docker base=()
+  local docker=docker base=() java
   touch target/grapevine.jar # A reproducible build dates every jar alike, and Docker would take a new one of the same size for the old one.
   docker buildx version >/dev/null 2>&1 || docker=/usr/bin/docker # Debian's has BuildKit built in.
-  if docker image inspect local/jdk:25 >/dev/null 2>&1; then
-    base=(--build-arg JDK_IMAGE=local/jdk:25 --build-arg JRE_IMAGE=local/jdk:25)
-  fi
+  if java=$(local_java_image); then base=(--build-arg "JDK_IMAGE=$java" --build-arg "JRE_IMAGE=$java"); fi
   DOCKER_BUILDKIT=1 "$docker" build --build-arg JAR=from-target --tag "$image" "${base[@]}" \
     --build-arg "VERSION=$(sed -n 's/^build.version=//p' src/app/target/classes/META-INF/build-info.properties)" \
     --build-arg "REVISION=$(git rev-parse HEAD 2>/dev/null || echo unknown)" .
@@ -123,5 +109,11 @@ repeat_errors() {
 }
 
 print_verdict() {
-  if [ ${#failed[@]} -gt 0 ]; then echo "FAILED after $SECONDS s: ${failed[*]}"; else echo "PASSED after $SECONDS s"; fi
+  if [ ${#failed[@]} -gt 0 ]; then
+    echo "FAILED after $SECONDS s: ${failed[*]}"
+  elif [ ${#skipped[@]} -gt 0 ]; then
+    echo "INCOMPLETE after $SECONDS s, skipped: ${skipped[*]%%:*}"
+  else
+    echo "PASSED after $SECONDS s"
+  fi
 }

@@ -12,7 +12,7 @@ permissions:
 jobs:
   release:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 90
     permissions:
       contents: write
     env:
@@ -28,7 +28,11 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
-      - run: ./mvnw -B -ntp verify
+      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
+        with:
+          go-version-file: src/test/system/interop/go/go.mod
+          cache: false
+      - run: .ci/run
       - run: .ci/release "$GITHUB_REF_NAME"
       # Only this step gets the credentials.
       - run: .ci/release "$GITHUB_REF_NAME" publish
