@@ -85,7 +85,7 @@ install_system_tests() { python3 -m venv target/venv && target/venv/bin/pip inst
 # Runs a folder or a file of the system tests: system_test PATH [OPTION...]
 system_test() { target/venv/bin/pytest "src/test/system/$1" "${@:2}"; }
 
-build_wheels() { python3 -m pip wheel -q --no-deps --wheel-dir target src/python src/python/launcher; }
+build_wheels() { GRAPEVINE_JAR=from-target python3 -m pip wheel -q --no-deps --wheel-dir target src/python src/python/launcher; }
 
 build_image() {
   local docker=docker base=() java

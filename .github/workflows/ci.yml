@@ -67,7 +67,7 @@ jobs:
       - name: Install the wheel and test it
         if: runner.os == 'macOS'
         run: |
-          python3 -m pip wheel --no-deps --wheel-dir target src/python src/python/launcher
+          GRAPEVINE_JAR=from-target python3 -m pip wheel --no-deps --wheel-dir target src/python src/python/launcher
           pipx install --preinstall "$PWD"/target/grapevine_client-*.whl target/grapevine_server-*.whl
           "$(pipx environment --value PIPX_BIN_DIR)/grapevine" --version
       - name: Run the tests that need no Linux

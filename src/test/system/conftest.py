@@ -91,7 +91,8 @@ def user_software(options, tmp_path_factory):
     shutil.copy(uv, folder / "bin")
     sources = options.wheel or [ROOT / "src/python", ROOT / "src/python/launcher"]
     pip = [sys.executable, "-m", "pip", "--python", PYTHON]
-    subprocess.run([*pip, "wheel", "-q", "--wheel-dir", folder / "wheels", *sources], check=True)
+    environment = os.environ | {"GRAPEVINE_JAR": "from-target"}
+    subprocess.run([*pip, "wheel", "-q", "--wheel-dir", folder / "wheels", *sources], env=environment, check=True)
     return folder
 
 
