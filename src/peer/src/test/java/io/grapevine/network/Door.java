@@ -1,7 +1,7 @@
 package io.grapevine.network;
 
+import io.grapevine.testing.Loopback;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.Queue;
@@ -16,7 +16,7 @@ final class Door implements AutoCloseable {
   private final Queue<Socket> kept = new ConcurrentLinkedQueue<>();
 
   private Door(String host, boolean silent) throws IOException {
-    this.socket = new ServerSocket(0, 50, InetAddress.getByName(host));
+    this.socket = new ServerSocket(0, 50, Loopback.assumeAddress(host));
     this.silent = silent;
     Thread.ofVirtual().name("door-" + socket.getLocalPort()).start(this::open);
   }

@@ -8,6 +8,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.testing.Loopback;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -109,6 +110,7 @@ class WorkerDiscoveryTest {
 
   @Test
   void restartedRequesterWithoutAddressesIsDialledByItsFormerPeers() throws Exception {
+    Loopback.assumeAddress("127.77.0.1");
     KeyPair identity = KeyPair.generate(new SecureRandom());
     TestPeer hub = start(TestPeer.requester(Networks.OWN));
     TestPeer worker = joined(TestPeer.worker(Networks.OWN, payload -> payload), hub);

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
 import io.grapevine.testing.Browser;
+import io.grapevine.testing.Loopback;
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServletRequest;
@@ -53,9 +54,10 @@ class ForeignPageTest extends RestTest {
 
   @BeforeAll
   static void openBrowser() throws IOException {
+    InetAddress foreign = Loopback.assumeAddress("127.0.0.2");
     // The stranger's name server has the name point at this machine.
     browser = Browser.driver("--host-resolver-rules=MAP evil.example 127.0.0.1");
-    site = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.2"), 0), 0);
+    site = HttpServer.create(new InetSocketAddress(foreign, 0), 0);
   }
 
   @AfterAll

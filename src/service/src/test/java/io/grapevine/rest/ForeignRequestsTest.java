@@ -1,8 +1,9 @@
 package io.grapevine.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.abort;
 
-import java.net.InetAddress;
+import io.grapevine.coordination.machine.LocalHostName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -100,7 +101,7 @@ class ForeignRequestsTest extends RestTest {
 
   @Test
   void nameOfTheMachineIsServed() throws Exception {
-    String name = InetAddress.getLocalHost().getHostName();
+    String name = LocalHostName.find().orElseGet(() -> abort("this machine has no name"));
 
     assertThat(rawAnswer("GET /api/v1/jobs", "Host: " + name)).startsWith("HTTP/1.1 200");
   }

@@ -3,6 +3,7 @@ package io.grapevine.rest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.testing.Loopback;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -128,7 +129,7 @@ class StrangersTourTest extends RestTest {
   /** 401, 403, or 0 for every answer of a call that was let in. */
   private int status(Call call, String headers) throws IOException {
     try (Socket socket = new Socket()) {
-      socket.bind(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.2"), 0));
+      socket.bind(new InetSocketAddress(Loopback.assumeAddress("127.0.0.2"), 0));
       socket.connect(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port), 10_000);
       socket.setSoTimeout(10_000);
       socket

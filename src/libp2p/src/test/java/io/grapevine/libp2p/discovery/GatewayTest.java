@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
+import io.grapevine.testing.Loopback;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -76,7 +77,7 @@ class GatewayTest {
   void answerCountsOnlyFromAnotherMachineOnTheLink() throws IOException {
     NetworkInterface link = NetworkInterface.getByInetAddress(LOOPBACK);
 
-    assertThat(Gateway.isNeighbour(link, InetAddress.ofLiteral("127.0.0.2"))).isTrue();
+    assertThat(Gateway.isNeighbour(link, Loopback.assumeAddress("127.0.0.2"))).isTrue();
     assertThat(Gateway.isNeighbour(link, LOOPBACK)).isFalse();
     assertThat(Gateway.isNeighbour(link, InetAddress.ofLiteral("10.8.0.1"))).isFalse();
   }

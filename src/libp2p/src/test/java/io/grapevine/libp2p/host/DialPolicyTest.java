@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.testing.Loopback;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -31,7 +32,7 @@ class DialPolicyTest {
   @Test
   void strangersCannotMakeAHostProbeAThirdOne() throws Exception {
     AtomicInteger knocks = new AtomicInteger();
-    try (ServerSocket third = new ServerSocket(0, 50, InetAddress.ofLiteral("127.0.0.3"));
+    try (ServerSocket third = new ServerSocket(0, 50, Loopback.assumeAddress("127.0.0.3"));
         Hosts hosts = new Hosts()) {
       Thread.ofVirtual().start(() -> count(third, knocks));
       Host host = hosts.start();

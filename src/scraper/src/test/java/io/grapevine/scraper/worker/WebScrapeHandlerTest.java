@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
+import io.grapevine.testing.Loopback;
 import io.grapevine.testing.RawServer;
 import io.grapevine.testing.Runners;
 import io.grapevine.work.Runs;
@@ -188,8 +189,8 @@ class WebScrapeHandlerTest extends ScrapeFixture {
   @Test
   void nextAddressIsTriedWhenOneIsClosed() throws Exception {
     RawServer server = serverOf("200 OK\r\nContent-Type: text/html", new byte[0]);
-    NameResolver two =
-        host -> List.of(InetAddress.ofLiteral("127.0.0.9"), InetAddress.ofLiteral("127.0.0.1"));
+    InetAddress closed = Loopback.assumeAddress("127.0.0.9");
+    NameResolver two = host -> List.of(closed, InetAddress.ofLiteral("127.0.0.1"));
     String url = "http://two.example:" + server.port() + "/";
     assertThat(scrape(handler(LOOPBACK, two, FETCH_TIMEOUT), url).path("statusCode").asInt())
         .isEqualTo(200);
