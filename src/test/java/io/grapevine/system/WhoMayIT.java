@@ -47,6 +47,7 @@ import java.util.Base64;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -386,6 +387,29 @@ class WhoMayIT {
     return JsonMapper.shared().readTree(answer.body()).path("id").asString();
   }
 
+  @Test
+  void memberReachesOnlyForwardableCalls() {
+    String job = JOBS + "/" + unnamed.job();
+    for (String call :
+        List.of(
+            "GET " + JOBS,
+            "GET " + JOBS + "/",
+            "HEAD " + JOBS,
+            "GET /actuator/env",
+            "GET /v3/api-docs",
+            "GET " + JOBS + "/events",
+            "POST /api/v1/network/invitations",
+            "POST " + JOBS,
+            "POST " + job,
+            "PUT " + job,
+            "DELETE " + job + "/result")) {
+      String[] parts = call.split(" ", 2);
+      assertThat(tunnel(parts[0], parts[1], Map.of(PeerHttp.CLIENT, "boss")))
+          .as(call)
+          .isEqualTo(401);
+    }
+  }
+
   /** The status of a call that the NAS sends to the laptop by itself; 0 if it is cut off. */
   private int tunnel(String method, String path, Map<String, String> headers) {
     try (PeerHttp.Response answer =
@@ -509,7 +533,9 @@ class WhoMayIT {
 
     /** A member has only its connection to the laptop for that. */
     boolean mayAtLaptop(String method, String path) {
-      return peer.equals(laptop) ? may(method, path) : tunnel(method, path, Map.of()) != 0;
+      return peer.equals(laptop)
+          ? may(method, path)
+          : !Set.of(0, 401, 403).contains(tunnel(method, path, Map.of()));
     }
   }
 }

@@ -48,9 +48,11 @@ final class HttpTunnel implements PeerHttp {
 
   private static final String END_OF_HEAD = "\r\n\r\n";
 
-  /** Method, path and query. */
+  /**
+   * Method, path and query. The path has no dots or escapes, so it cannot leave the context path.
+   */
   private static final Pattern REQUEST_LINE =
-      Pattern.compile("([A-Z]+) ([!->@-~]+)((?:\\?[!-~]*)?) HTTP/1\\.1");
+      Pattern.compile("([A-Z]+) (/[A-Za-z0-9/-]+)((?:\\?[!-~]*)?) HTTP/1\\.1");
 
   /**
    * The allowlist of forwarded headers. It excludes API keys, headers that announce a body, and the
@@ -184,7 +186,7 @@ final class HttpTunnel implements PeerHttp {
   static String admitted(String head, String contextPath, PeerId peer) throws MalformedException {
     List<String> lines = List.of(head.split("\r\n", -1));
     Matcher call = REQUEST_LINE.matcher(lines.getFirst());
-    if (!call.matches() || PeerHttp.jobOf(call.group(1), call.group(2)).isEmpty()) {
+    if (!call.matches()) {
       throw new MalformedException("this HTTP request may not be forwarded");
     }
     StringBuilder request =

@@ -60,26 +60,16 @@ class HttpTunnelTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "GET /api/v1/jobs",
-        "GET /api/v1/jobs/",
         "GET /api/v1/jobs;x",
         "GET /api/v1/jobs/../network",
-        "HEAD /api/v1/jobs",
-        "GET /actuator/env",
         "GET " + JOB + "/../../network",
         "GET " + JOB + "/%2e%2e",
         "GET " + JOB + "/result;x",
-        "GET /api/v1/jobs/events",
-        "POST /api/v1/network/invitations",
-        "POST /api/v1/jobs",
-        "POST " + JOB,
         "POST " + JOB + "?/cancel ",
-        "PUT " + JOB,
-        "DELETE " + JOB + "/result",
         "GET http://elsewhere" + JOB,
         " GET " + JOB
       })
-  void everythingElseIsRefused(String request) {
+  void targetThatIsNoPlainPathIsRefused(String request) {
     assertThatThrownBy(() -> HttpTunnel.admitted(request + END, "", PEER))
         .isInstanceOf(MalformedException.class);
   }

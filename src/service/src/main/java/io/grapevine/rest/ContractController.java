@@ -1,6 +1,7 @@
 package io.grapevine.rest;
 
 import io.grapevine.rest.problem.Links;
+import jakarta.annotation.security.PermitAll;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.springdoc.core.configuration.SpringDocConfiguration;
@@ -29,6 +30,7 @@ final class ContractController {
    * this peer's actual port.
    */
   @GetMapping(path = "/v3/api-docs", produces = MediaType.APPLICATION_JSON_VALUE)
+  @PermitAll
   JsonNode json(ClientConnection connection) {
     String contract = Contract.json(Links.to(""), features).toString();
     return JsonMapper.shared()
@@ -37,6 +39,7 @@ final class ContractController {
   }
 
   @GetMapping(path = "/v3/api-docs.yaml", produces = "application/vnd.oai.openapi")
+  @PermitAll
   String yaml() {
     return Contract.yaml(Links.to(""), features);
   }

@@ -14,7 +14,6 @@ import io.grapevine.rest.model.RawJson;
 import io.grapevine.rest.model.RequirementsView;
 import io.grapevine.rest.model.SubmissionView;
 import io.grapevine.rest.problem.CompatibleApi;
-import io.grapevine.rest.problem.Problem;
 import jakarta.validation.Valid;
 import java.lang.reflect.Parameter;
 import java.lang.reflect.RecordComponent;
@@ -35,6 +34,7 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.core.ResolvableType;
 import org.springframework.http.ResponseEntity;
+import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.MultiValueMap;
 import org.springframework.web.bind.annotation.RequestMethod;
@@ -157,7 +157,7 @@ public class ContractAgreementTest extends RestTest {
   @Test
   void rightsAreThoseOfTheContract() {
     for (Route route : routes()) {
-      Right needed = rules.neededFor(route.method(), route.path());
+      Right needed = rules.neededFor(new MockHttpServletRequest(route.method(), route.path()));
       softly
           .assertThat(texts(route.operation().at("/security/0/key")))
           .as(route.name())
@@ -167,10 +167,7 @@ public class ContractAgreementTest extends RestTest {
 
   @Test
   void responsesHaveTheMembersTypesAndConstantsOfTheContract() {
-    compare(
-        "Problem",
-        ResolvableType.forClass(Problem.class),
-        contract.at("/components/schemas/Problem"));
+
     for (Route route : routes()) {
       ResolvableType returned = ResolvableType.forMethodReturnType(route.handler().getMethod());
       ResolvableType body =

@@ -17,6 +17,8 @@ import io.grapevine.llm.worker.InferenceHandler;
 import io.grapevine.llm.worker.ModelCall;
 import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.ClientConnection;
+import io.grapevine.rest.access.Requires;
+import io.grapevine.rest.access.Right;
 import io.grapevine.rest.jobs.LiveResponses;
 import io.grapevine.rest.jobs.Submissions;
 import io.grapevine.rest.problem.ProblemException;
@@ -108,6 +110,7 @@ final class InferenceController {
             HttpServletResponse.class));
   }
 
+  @Requires(Right.SUBMIT)
   void answer(
       InferenceBody body,
       ApiClient caller,

@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.job.data.Digest;
 import io.grapevine.llm.worker.Model;
 import io.grapevine.rest.JsonBody;
+import io.grapevine.rest.access.Requires;
+import io.grapevine.rest.access.Right;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import java.util.List;
@@ -28,6 +30,7 @@ final class ModelController {
   }
 
   @GetMapping("/v1/models")
+  @Requires(Right.READ)
   Map<String, Object> openAiModels() {
     return Map.of(
         "object", "list", "data", models.all().stream().map(ModelController::forOpenAi).toList());
@@ -35,17 +38,20 @@ final class ModelController {
 
   /** The name may have slashes, and comes with one before it. */
   @GetMapping("/v1/models/{*name}")
+  @Requires(Right.READ)
   ObjectNode openAiModel(@PathVariable String name) {
     String model = name.substring(1);
     return forOpenAi(models.find(model).orElseThrow(() -> models.notFound(model)));
   }
 
   @GetMapping("/api/tags")
+  @Requires(Right.READ)
   Map<String, Object> ollamaModels() {
     return Map.of("models", models.all().stream().map(ModelController::forOllama).toList());
   }
 
   @GetMapping("/api/ps")
+  @Requires(Right.READ)
   Map<String, Object> ollamaLoadedModels() {
     return Map.of(
         "models",
@@ -57,11 +63,13 @@ final class ModelController {
   }
 
   @GetMapping("/api/version")
+  @Requires(Right.READ)
   Map<String, Object> ollamaVersion() {
     return Map.of("version", OLLAMA_VERSION);
   }
 
   @RequestMapping({"/api/pull", "/api/push", "/api/create", "/api/copy", "/api/delete"})
+  @Requires(Right.SUBMIT)
   @SuppressWarnings("DoNotCallSuggester") // Spring calls it
   void manageOllamaModels() {
     throw ProblemException.of(

@@ -5,16 +5,12 @@ import io.grapevine.coordination.machine.Spool;
 import io.grapevine.llm.worker.InferenceProperties;
 import io.grapevine.rest.ArgumentResolver;
 import io.grapevine.rest.Feature;
-import io.grapevine.rest.access.AccessRule;
-import io.grapevine.rest.access.Right;
 import io.grapevine.rest.problem.CompatibleApi;
 import io.grapevine.rest.problem.CompatibleApis;
 import io.micrometer.core.instrument.MeterRegistry;
 import jakarta.servlet.Filter;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
-import java.util.Optional;
-import java.util.stream.Stream;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.annotation.Bean;
@@ -56,15 +52,6 @@ public class ModelsApi {
   @Bean
   CompatibleApi ollamaApi() {
     return Vendor.OLLAMA;
-  }
-
-  /** Asking a model submits a job. Lists of models need only the usual right to read. */
-  @Bean
-  AccessRule modelAccess() {
-    return (method, path) ->
-        !method.equals("GET") && Stream.of(Vendor.values()).anyMatch(vendor -> vendor.owns(path))
-            ? Optional.of(Right.SUBMIT)
-            : Optional.empty();
   }
 
   @Bean

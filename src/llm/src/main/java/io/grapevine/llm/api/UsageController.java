@@ -13,6 +13,7 @@ import io.grapevine.llm.api.UsageStore.Use;
 import io.grapevine.llm.worker.InferenceHandler;
 import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.access.Access;
+import io.grapevine.rest.access.Requires;
 import io.grapevine.rest.access.Right;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
@@ -74,6 +75,7 @@ final class UsageController {
 
   /** An administrator sees all keys, and another client its own. */
   @GetMapping(path = PATH, produces = MediaType.APPLICATION_JSON_VALUE)
+  @Requires(Right.READ)
   UsageView usage(
       @RequestParam(defaultValue = "1") @Min(1) @Max(UsageStore.DAYS_KEPT) int days,
       Authentication caller,

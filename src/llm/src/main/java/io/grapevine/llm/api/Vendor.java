@@ -2,10 +2,10 @@ package io.grapevine.llm.api;
 
 import io.grapevine.llm.worker.ModelCall;
 import io.grapevine.rest.problem.CompatibleApi;
-import io.grapevine.rest.problem.Problem;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.springframework.http.ProblemDetail;
 
 /**
  * The APIs for language models. Each has its paths, and errors in the form that its clients read.
@@ -40,8 +40,8 @@ enum Vendor implements CompatibleApi {
 
   /** None of these APIs has the status 422. */
   @Override
-  public int status(Problem problem) {
-    return problem.status() == 422 ? 400 : problem.status();
+  public int status(ProblemDetail problem) {
+    return problem.getStatus() == 422 ? 400 : problem.getStatus();
   }
 
   @Override
@@ -50,40 +50,41 @@ enum Vendor implements CompatibleApi {
   }
 
   @Override
-  public Object error(Problem problem) {
+  public Object error(ProblemDetail problem) {
     return switch (this) {
       case OPENAI -> Map.of("error", OpenAiError.of(problem));
       case ANTHROPIC -> Map.of("type", "error", "error", AnthropicError.of(problem));
-      case OLLAMA -> Map.of("error", problem.detail());
+      case OLLAMA -> Map.of("error", String.valueOf(problem.getDetail()));
     };
   }
 
   /** An error as Anthropic's clients expect it. */
   record AnthropicError(String type, String message) {
-    static AnthropicError of(Problem problem) {
+    static AnthropicError of(ProblemDetail problem) {
       String type =
-          switch (problem.status()) {
+          switch (problem.getStatus()) {
             case 401 -> "authentication_error";
             case 403 -> "permission_error";
             case 404 -> "not_found_error";
             case 413 -> "request_too_large";
             case 429 -> "rate_limit_error";
             case 503 -> "overloaded_error";
-            default -> problem.status() >= 500 ? "api_error" : "invalid_request_error";
+            default -> problem.getStatus() >= 500 ? "api_error" : "invalid_request_error";
           };
-      return new AnthropicError(type, problem.detail());
+      return new AnthropicError(type, String.valueOf(problem.getDetail()));
     }
   }
 
   /** An error as OpenAI's clients expect it. */
   record OpenAiError(String message, String type, @Nullable String param, String code) {
-    static OpenAiError of(Problem problem) {
+    static OpenAiError of(ProblemDetail problem) {
       String type =
-          problem.status() >= 500
+          problem.getStatus() >= 500
               ? "server_error"
-              : problem.status() == 429 ? "rate_limit_error" : "invalid_request_error";
-      String slug = problem.type().substring(problem.type().lastIndexOf('/') + 1);
-      return new OpenAiError(problem.detail(), type, null, slug.replace('-', '_'));
+              : problem.getStatus() == 429 ? "rate_limit_error" : "invalid_request_error";
+      String slug = String.valueOf(problem.getType()).replaceFirst(".*/", "");
+      return new OpenAiError(
+          String.valueOf(problem.getDetail()), type, null, slug.replace('-', '_'));
     }
   }
 }

@@ -1,6 +1,5 @@
 package io.grapevine.coordination.channel;
 
-import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
 import java.io.InputStream;
@@ -8,14 +7,12 @@ import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
- * Port: HTTP between peers over their own network, so that any peer can answer for any job. Peers
- * serve only calls about one job or batch that have no body. Safe for use by many threads.
+ * Port: HTTP between peers over their own network, so that any peer can answer for any job. A call
+ * has no body, and the web server of the called peer decides whether it serves the path. Safe for
+ * use by many threads.
  */
 public interface PeerHttp {
   /** Header that names the peer that made a call. The peer that serves the call sets it. */
@@ -34,23 +31,6 @@ public interface PeerHttp {
   List<String> CLIENT_HEADERS =
       List.of(
           "Accept", "Range", "If-Range", "If-Match", "If-None-Match", "Last-Event-ID", "Prefer");
-
-  /** The calls that peers serve; the first group is the id. */
-  Pattern CALLS =
-      Pattern.compile(
-          "(?:GET|HEAD|POST(?=.*/(?:cancel|retry|run)$)|DELETE(?= /api/v1/jobs/[^/]+$))"
-              + " /api/v1/(?:jobs|batches)/([0-9A-Fa-f-]{36})"
-              + "(?:/[a-z]+)?");
-
-  /**
-   * The job or batch that a call is about; empty if peers do not serve the call.
-   *
-   * @param path below the context path, without the query
-   */
-  static Optional<JobId> jobOf(String method, String path) {
-    Matcher call = CALLS.matcher(method + " " + path);
-    return call.matches() ? JobId.parse(call.group(1)) : Optional.empty();
-  }
 
   /**
    * Calls the HTTP API of another peer.

@@ -3,6 +3,9 @@ package io.grapevine.scraper.api;
 import io.grapevine.job.JobId;
 import io.grapevine.job.ListTypes;
 import io.grapevine.rest.ApiClient;
+import io.grapevine.rest.access.Forwardable;
+import io.grapevine.rest.access.Requires;
+import io.grapevine.rest.access.Right;
 import io.grapevine.rest.jobs.BatchController;
 import io.grapevine.rest.jobs.BatchResultsController;
 import io.grapevine.rest.jobs.SubmissionParameters;
@@ -41,6 +44,7 @@ final class CrawlController {
   }
 
   @PostMapping(consumes = {MediaType.APPLICATION_JSON_VALUE, MediaType.TEXT_PLAIN_VALUE})
+  @Requires(Right.SUBMIT)
   ResponseEntity<SubmissionView<BatchView>> submit(
       @RequestBody(required = false) byte @Nullable [] body,
       SubmissionParameters parameters,
@@ -55,17 +59,23 @@ final class CrawlController {
   }
 
   @GetMapping("/{id}")
+  @Requires(Right.READ)
+  @Forwardable
   BatchView find(@PathVariable JobId id) {
     return batches.find(id);
   }
 
   @PostMapping("/{id}/cancel")
+  @Requires(Right.SUBMIT)
+  @Forwardable
   @ResponseStatus(HttpStatus.ACCEPTED)
   BatchView cancel(@PathVariable JobId id) {
     return batches.cancel(id);
   }
 
   @GetMapping(path = "/{id}/results", produces = ListTypes.ITEMS)
+  @Requires(Right.READ)
+  @Forwardable
   void results(
       @PathVariable JobId id,
       @RequestParam(defaultValue = "false") boolean follow,

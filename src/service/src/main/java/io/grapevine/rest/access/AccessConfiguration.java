@@ -1,9 +1,9 @@
 package io.grapevine.rest.access;
 
-import io.grapevine.coordination.channel.PeerHttp;
 import java.net.InetAddress;
 import java.time.InstantSource;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -19,6 +19,7 @@ import org.springframework.security.oauth2.jwt.JwtDecoder;
 import org.springframework.security.oauth2.server.resource.authentication.JwtAuthenticationConverter;
 import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.security.web.authentication.AnonymousAuthenticationFilter;
+import org.springframework.web.servlet.mvc.method.annotation.RequestMappingHandlerMapping;
 
 /** The chain of security filters, which also protects the management port. */
 @Configuration(proxyBeanMethods = false)
@@ -46,8 +47,10 @@ class AccessConfiguration {
   }
 
   @Bean
-  AccessRules accessRules(ObjectProvider<AccessRule> ofFeatures) {
-    return new AccessRules(ofFeatures.stream().toList());
+  AccessRules accessRules(
+      @Qualifier("requestMappingHandlerMapping")
+          ObjectProvider<RequestMappingHandlerMapping> mapping) {
+    return new AccessRules(() -> mapping.getObject().getHandlerMethods());
   }
 
   @Bean
@@ -96,15 +99,13 @@ class AccessConfiguration {
                     .anyRequest()
                     .access(
                         (caller, call) -> {
+                          if (Access.isForwarded(call.getRequest())) {
+                            // JobGate decides which client may use the job.
+                            return new AuthorizationDecision(
+                                rules.forwardableJob(call.getRequest()).isPresent());
+                          }
                           Right needed = rules.neededFor(call.getRequest());
-                          // JobGate authorizes forwarded calls about a job.
-                          boolean isForwarded =
-                              Access.isForwarded(call.getRequest())
-                                  && PeerHttp.jobOf(
-                                          call.getRequest().getMethod(),
-                                          call.getRequest().getServletPath())
-                                      .isPresent();
-                          return needed == null || isForwarded
+                          return needed == null
                               ? new AuthorizationDecision(true)
                               : AuthorityAuthorizationManager.hasAuthority(needed.authority())
                                   .authorize(caller, call);

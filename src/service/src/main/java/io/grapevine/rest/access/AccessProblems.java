@@ -7,6 +7,7 @@ import io.grapevine.rest.problem.ProblemWriter;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.util.Objects;
 import org.springframework.http.HttpHeaders;
 import org.springframework.security.access.AccessDeniedException;
 import org.springframework.security.authentication.AuthenticationServiceException;
@@ -77,13 +78,17 @@ final class AccessProblems implements AuthenticationEntryPoint, AccessDeniedHand
   public void handle(
       HttpServletRequest request, HttpServletResponse response, AccessDeniedException cause)
       throws IOException {
-    Right missing = rules.neededFor(request);
+    Right missing = Objects.requireNonNullElse(rules.neededFor(request), Right.ADMIN);
+    String advice =
+        rules.isDeclared(request) || missing != Right.ADMIN
+            ? "Use another key, or give it the right."
+            : "The API has no such call, so check the method and the path.";
     ProblemWriter.write(
         request,
         response,
         ProblemException.of(
             ProblemType.RIGHT_MISSING,
-            "This call needs the right %s, which '%s' does not have. Use another key, or give it the right."
-                .formatted(missing == null ? "?" : missing.authority(), request.getRemoteUser())));
+            "This call needs the right %s, which '%s' does not have. %s"
+                .formatted(missing.authority(), request.getRemoteUser(), advice)));
   }
 }

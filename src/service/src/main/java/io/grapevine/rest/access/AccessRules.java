@@ -1,99 +1,168 @@
 package io.grapevine.rest.access;
 
-import static io.grapevine.rest.access.Right.ADMIN;
-import static io.grapevine.rest.access.Right.METRICS;
-import static io.grapevine.rest.access.Right.READ;
-import static io.grapevine.rest.access.Right.SUBMIT;
-
+import io.grapevine.job.JobId;
+import jakarta.annotation.security.PermitAll;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.http.server.PathContainer;
+import org.springframework.http.server.RequestPath;
+import org.springframework.util.Assert;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.RequestMethod;
+import org.springframework.web.method.HandlerMethod;
+import org.springframework.web.servlet.mvc.method.RequestMappingInfo;
+import org.springframework.web.util.pattern.PathPattern;
+import org.springframework.web.util.pattern.PathPatternParser;
 
-/** The right that each HTTP call needs: the service's own rules, and those of its features. */
-public final class AccessRules {
-  private static final Pattern SUBMISSION =
-      Pattern.compile(
-          "/api/v1/(queues/[^/]+/jobs|jobs/(live|bulk|cancel|retry|delete|[^/]+/(retry|run))|(jobs|batches)(/[^/]+/cancel)?)");
-  private static final Pattern SCHEDULE = Pattern.compile("/api/v1/schedules/[^/]+(/run)?");
-
-  private static final String CALLBACK_SECRET = "/api/v1/session/callback-secret";
+/**
+ * Finds the right that an HTTP call needs, and whether it may be forwarded. Controller methods
+ * declare both with {@link Requires} and {@link Forwardable}. Actuator, Swagger UI and static files
+ * are listed here, and any other call needs {@link Right#ADMIN}.
+ *
+ * <p>The security filters ask before Spring MVC has chosen a method, and that choice also depends
+ * on media types. So if several methods match a path, the strictest declaration applies.
+ */
+public final class AccessRules implements SmartInitializingSingleton {
+  /** What is the same at every peer, and the probes of Kubernetes. */
+  private static final List<PathPattern> PUBLIC =
+      patterns(
+          "/",
+          "/index.html",
+          "/page/**",
+          "/swagger-ui.html",
+          "/swagger-ui/*",
+          "/v3/api-docs/swagger-config",
+          "/actuator/health/{probe:liveness|readiness}");
 
   /**
    * The harmless Actuator endpoints. Others, such as those for settings and heap dumps, could
    * reveal keys.
    */
-  private static final Pattern OBSERVATION =
-      Pattern.compile("/actuator(/(health|info|metrics|prometheus|sbom)(/.*)?)?");
+  private static final List<PathPattern> MONITORING =
+      patterns("/actuator", "/actuator/{endpoint:health|info|metrics|prometheus|sbom}/**");
 
-  private static final Pattern FILE = Pattern.compile("(/[A-Za-z0-9_-]+)+(\\.[A-Za-z0-9_-]+)+");
-  private static final Pattern FEATURE_MODULE =
-      Pattern.compile("/page/(features\\.json|[a-z0-9-]+/[\\w-]+\\.(js|css|svg))");
-  private static final Pattern SWAGGER_UI =
-      Pattern.compile("/swagger-ui(\\.html|/[\\w.-]+)|/v3/api-docs(\\.yaml|/swagger-config)?");
-  private static final List<String> PROBES =
-      List.of("/actuator/health/liveness", "/actuator/health/readiness");
-
-  private final List<AccessRule> rules;
-
-  AccessRules(List<AccessRule> rules) {
-    this.rules = List.copyOf(rules);
-  }
+  private final Supplier<Map<RequestMappingInfo, HandlerMethod>> handlers;
+  private volatile List<Route> routes = List.of();
 
   /**
-   * The right that a call needs.
+   * One path of a controller method.
    *
-   * @return null if every client may make the call
+   * @param methods empty for all
+   * @param right null if the call needs no key
    */
-  @Nullable Right neededFor(HttpServletRequest request) {
-    String path = request.getServletPath();
-    return isReading(request.getMethod()) && (PROBES.contains(path) || isWebUi(path))
-        ? null
-        : neededFor(request.getMethod(), path);
+  private record Route(
+      PathPattern path, Set<RequestMethod> methods, @Nullable Right right, boolean isForwardable) {}
+
+  AccessRules(Supplier<Map<RequestMappingInfo, HandlerMethod>> handlers) {
+    this.handlers = handlers;
   }
 
-  /**
-   * The right that a call of the contract needs.
-   *
-   * @param path below the context path, decoded or as a template
-   * @return null if every client may make the call
-   */
-  public @Nullable Right neededFor(String method, String path) {
-    if (path.startsWith("/actuator")) {
-      return isReading(method) && OBSERVATION.matcher(path).matches() ? METRICS : ADMIN;
-    }
-    Optional<Right> ofFeature =
-        rules.stream()
-            .flatMap(rule -> rule.neededFor(isReading(method) ? "GET" : method, path).stream())
-            .max(Comparator.naturalOrder());
-    if (ofFeature.isPresent()) {
-      return ofFeature.get();
-    }
-    if (isReading(method)) {
-      return path.equals(CALLBACK_SECRET) ? SUBMIT : READ;
-    }
-    if (path.equals(SessionController.TOKENS) || path.equals(SessionController.LINKS)) {
-      return READ;
-    }
-
-    if (SCHEDULE.matcher(path).matches()
-        || (method.equals("DELETE") && path.matches("/api/v1/jobs/[^/]+"))) {
-      return SUBMIT;
-    }
-    return method.equals("POST") && SUBMISSION.matcher(path).matches() ? SUBMIT : ADMIN;
+  /** Reads the declarations, and fails the start if one of Grapevine's methods has none. */
+  @Override
+  public void afterSingletonsInstantiated() {
+    routes =
+        handlers.get().entrySet().stream()
+            .flatMap(it -> routesOf(it.getKey(), it.getValue()))
+            .toList();
   }
 
-  /** The web UI and the contract are the same at every peer, so they need no key. */
-  private static boolean isWebUi(String path) {
-    return path.equals("/")
-        || FEATURE_MODULE.matcher(path).matches()
-        || SWAGGER_UI.matcher(path).matches()
-        || (FILE.matcher(path).matches() && Right.class.getResource("/static" + path) != null);
+  private static Stream<Route> routesOf(RequestMappingInfo mapping, HandlerMethod handler) {
+    Requires requires = handler.getMethodAnnotation(Requires.class);
+    if (requires == null && !handler.hasMethodAnnotation(PermitAll.class)) {
+      Assert.state(
+          !handler.getBeanType().getName().startsWith("io.grapevine."),
+          () -> handler + " does not say who may call it. Add @Requires or @PermitAll.");
+      return Stream.empty();
+    }
+    boolean isForwardable = handler.hasMethodAnnotation(Forwardable.class);
+    Assert.state(
+        !isForwardable || isAboutOneJob(handler),
+        () -> handler + " is @Forwardable, so it must take @PathVariable JobId id.");
+    Set<RequestMethod> methods = mapping.getMethodsCondition().getMethods();
+    Right right = requires == null ? null : requires.value();
+    return mapping.getPatternValues().stream()
+        .map(PathPatternParser.defaultInstance::parse)
+        .map(path -> new Route(path, methods, right, isForwardable));
   }
 
-  private static boolean isReading(String method) {
-    return method.equals("GET") || method.equals("HEAD") || method.equals("OPTIONS");
+  /** Whether a method has the id of a job or batch in its path. */
+  public static boolean isAboutOneJob(HandlerMethod handler) {
+    return Stream.of(handler.getMethodParameters())
+        .anyMatch(
+            it ->
+                it.getParameterType() == JobId.class
+                    && it.hasParameterAnnotation(PathVariable.class));
+  }
+
+  /** The right that a call needs, or null if every client may make it. */
+  public @Nullable Right neededFor(HttpServletRequest request) {
+    PathContainer path = pathOf(request);
+    List<Route> matching = matching(request, path);
+    if (!matching.isEmpty()) {
+      return matching.stream()
+          .flatMap(it -> Stream.ofNullable(it.right()))
+          .max(Comparator.naturalOrder())
+          .orElse(null);
+    }
+    if (methodOf(request) != RequestMethod.GET) {
+      return Right.ADMIN;
+    }
+    if (PUBLIC.stream().anyMatch(it -> it.matches(path))) {
+      return null;
+    }
+    return MONITORING.stream().anyMatch(it -> it.matches(path)) ? Right.METRICS : Right.ADMIN;
+  }
+
+  /** Whether a controller has declared this method and path. */
+  boolean isDeclared(HttpServletRequest request) {
+    return !matching(request, pathOf(request)).isEmpty();
+  }
+
+  /** The job or batch that a call is about; empty unless the call is {@link Forwardable}. */
+  public Optional<JobId> forwardableJob(HttpServletRequest request) {
+    PathContainer path = pathOf(request);
+    List<Route> matching = matching(request, path);
+    return matching.stream()
+        .findFirst()
+        .filter(_ -> matching.stream().allMatch(Route::isForwardable))
+        .map(route -> route.path().matchAndExtract(path))
+        .map(match -> match.getUriVariables().get("id"))
+        .flatMap(JobId::parse);
+  }
+
+  private List<Route> matching(HttpServletRequest request, PathContainer path) {
+    RequestMethod method = methodOf(request);
+    return routes.stream()
+        .filter(
+            it ->
+                (it.methods().isEmpty() || it.methods().contains(method))
+                    && it.path().matches(path))
+        .toList();
+  }
+
+  /** Spring answers HEAD and OPTIONS by itself, and they reveal no more than GET does. */
+  private static @Nullable RequestMethod methodOf(HttpServletRequest request) {
+    RequestMethod method = RequestMethod.resolve(request.getMethod());
+    return method == RequestMethod.HEAD || method == RequestMethod.OPTIONS
+        ? RequestMethod.GET
+        : method;
+  }
+
+  /** Parses the path as Spring MVC does, so that no encoding leads past a declaration. */
+  private static PathContainer pathOf(HttpServletRequest request) {
+    return RequestPath.parse(request.getRequestURI(), request.getContextPath())
+        .pathWithinApplication();
+  }
+
+  private static List<PathPattern> patterns(String... paths) {
+    return Stream.of(paths).map(PathPatternParser.defaultInstance::parse).toList();
   }
 }

@@ -35,11 +35,13 @@ final class SessionController {
   }
 
   @GetMapping(path = "/api/v1/session", produces = MediaType.APPLICATION_JSON_VALUE)
+  @Requires(Right.READ)
   Session find(Authentication client) {
     return Session.of(client);
   }
 
   @PostMapping(path = LINKS, produces = MediaType.APPLICATION_JSON_VALUE)
+  @Requires(Right.READ)
   LoginLink link(Authentication client) {
     if (client instanceof KeyAuthentication holder) {
       return new LoginLink(tokens.link(holder));
@@ -53,6 +55,7 @@ final class SessionController {
   }
 
   @PostMapping(path = TOKENS, produces = MediaType.APPLICATION_JSON_VALUE)
+  @Requires(Right.READ)
   LoginToken logIn(
       Authentication client,
       @RequestHeader(name = "Authorization", defaultValue = "") String authorization) {
@@ -70,6 +73,7 @@ final class SessionController {
   }
 
   @DeleteMapping(TOKENS)
+  @Requires(Right.READ)
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void logOut(Authentication client) {
     if (client instanceof KeyAuthentication holder) {

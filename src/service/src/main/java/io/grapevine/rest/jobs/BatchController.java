@@ -10,6 +10,9 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
 import io.grapevine.rest.Parameters;
+import io.grapevine.rest.access.Forwardable;
+import io.grapevine.rest.access.Requires;
+import io.grapevine.rest.access.Right;
 import io.grapevine.rest.model.BatchView;
 import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.model.SubmissionView;
@@ -65,6 +68,7 @@ public final class BatchController {
   @PostMapping(
       path = PATH,
       consumes = {ListTypes.ITEMS, MediaType.APPLICATION_JSON_VALUE})
+  @Requires(Right.SUBMIT)
   ResponseEntity<SubmissionView<BatchView>> submit(
       @RequestBody(required = false) byte @Nullable [] body,
       SubmissionParameters parameters,
@@ -75,6 +79,7 @@ public final class BatchController {
 
   /** Submits a batch of any size, whose items may be files. */
   @PostMapping(path = PATH, consumes = ListTypes.CHILDREN)
+  @Requires(Right.SUBMIT)
   ResponseEntity<SubmissionView<BatchView>> submitList(
       SubmissionParameters parameters,
       SubmissionArguments.SpooledBody list,
@@ -103,11 +108,14 @@ public final class BatchController {
   }
 
   @GetMapping(PATH + "/{id}")
+  @Requires(Right.READ)
+  @Forwardable
   public BatchView find(@PathVariable JobId id) {
     return views.batch(batch(id));
   }
 
   @GetMapping(PATH)
+  @Requires(Right.READ)
   PageView<BatchView> list(
       @RequestParam @Nullable WorkType type,
       @RequestParam(defaultValue = Parameters.LIMIT_DEFAULT) @Min(1) @Max(Parameters.MAX_LIMIT)
@@ -137,6 +145,8 @@ public final class BatchController {
 
   /** Cancels a batch, and shows it. */
   @PostMapping(PATH + "/{id}/cancel")
+  @Requires(Right.SUBMIT)
+  @Forwardable
   @ResponseStatus(HttpStatus.ACCEPTED)
   public BatchView cancel(@PathVariable JobId id) {
     return views.batch(

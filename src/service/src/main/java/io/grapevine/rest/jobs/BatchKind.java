@@ -8,7 +8,7 @@ import java.util.Optional;
 /**
  * A kind of batch that has calls of its own, with its own form of submission; declare it as a bean.
  * A controller serves these calls with {@link BatchController} and {@link BatchResultsController}.
- * The service applies the rights of batches to them, and forwards them to the requester.
+ * A call that is forwarded reaches the requester as one about a batch.
  */
 public interface BatchKind {
   /** The value of {@code kind} in the JSON of such a batch. */

@@ -3,7 +3,6 @@ package io.grapevine.rest.jobs;
 import io.grapevine.job.Content;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** The kinds of batches that features have declared. */
 record BatchKinds(List<BatchKind> all) {
@@ -22,12 +21,5 @@ record BatchKinds(List<BatchKind> all) {
         .findFirst()
         .map(kind -> BatchController.PATH + path.substring(kind.path().length()))
         .orElse(path);
-  }
-
-  /** The patterns of all calls about one batch. */
-  List<String> pathPatterns() {
-    return Stream.concat(Stream.of(BatchController.PATH), all.stream().map(BatchKind::path))
-        .map(path -> path + "/{id}/**")
-        .toList();
   }
 }

@@ -17,6 +17,9 @@ import io.grapevine.limits.Comparables;
 import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.RestProperties;
+import io.grapevine.rest.access.Forwardable;
+import io.grapevine.rest.access.Requires;
+import io.grapevine.rest.access.Right;
 import jakarta.servlet.http.HttpServletResponse;
 import jakarta.validation.constraints.Min;
 import java.io.IOException;
@@ -61,6 +64,8 @@ public final class BatchResultsController {
 
   /** Writes the lines of a batch. The controller of a {@link BatchKind} delegates to this. */
   @GetMapping(path = BatchController.PATH + "/{id}/results", produces = ListTypes.ITEMS)
+  @Requires(Right.READ)
+  @Forwardable
   public void results(
       @PathVariable JobId id,
       @RequestParam(defaultValue = "false") boolean follow,

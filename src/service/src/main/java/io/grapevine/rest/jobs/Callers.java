@@ -98,7 +98,7 @@ public final class Callers {
       }
       names.add(new Client(stated, forwarder));
     }
-    Right needed = rules.neededFor(request.getMethod(), request.getServletPath());
+    Right needed = rules.neededFor(request);
     Optional<Authentication> proven =
         new KeyProofs(self, forwarder, job)
             .check(access, request)

@@ -36,9 +36,10 @@ class ForwardedCallsConfiguration {
       NetworkMembers members,
       PeerHttp peers,
       Callers callers,
+      AccessRules rules,
       BatchKinds kinds,
       RestProperties properties) {
-    return new RequesterForwarding(names, views, members, peers, callers, kinds, properties);
+    return new RequesterForwarding(names, views, members, peers, callers, rules, kinds, properties);
   }
 
   @Bean
@@ -48,7 +49,6 @@ class ForwardedCallsConfiguration {
       PeerHttp peers,
       Callers callers,
       RequesterForwarding forwarding,
-      BatchKinds kinds,
       ForwardedCallsConnector connector,
       RestProperties properties,
       @Value("${server.servlet.context-path:}") String contextPath) {
@@ -56,11 +56,8 @@ class ForwardedCallsConfiguration {
     return new WebMvcConfigurer() {
       @Override
       public void addInterceptors(InterceptorRegistry registry) {
-        registry
-            .addInterceptor(
-                new JobGate(service, journal, callers, forwarding, properties.maxWait()))
-            .addPathPatterns(JobController.PATH + "/{id}/**")
-            .addPathPatterns(kinds.pathPatterns());
+        registry.addInterceptor(
+            new JobGate(service, journal, callers, forwarding, properties.maxWait()));
       }
     };
   }

@@ -14,6 +14,9 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.rest.Parameters;
+import io.grapevine.rest.access.Forwardable;
+import io.grapevine.rest.access.Requires;
+import io.grapevine.rest.access.Right;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
@@ -136,6 +139,8 @@ final class JobActionController {
   }
 
   @PostMapping("/{id}/retry")
+  @Requires(Right.SUBMIT)
+  @Forwardable
   ResponseEntity<JobView> retry(
       @PathVariable JobId id, SubmissionParameters changes, Caller caller) {
     Job dead = find(id);
@@ -152,6 +157,7 @@ final class JobActionController {
    * that were already retried do not match, so repeating the call continues with the next ones.
    */
   @PostMapping("/retry")
+  @Requires(Right.SUBMIT)
   @ResponseStatus(HttpStatus.ACCEPTED)
   Changes retryAll(
       JobFilter filter,
@@ -201,6 +207,7 @@ final class JobActionController {
   }
 
   @PostMapping("/cancel")
+  @Requires(Right.SUBMIT)
   @ResponseStatus(HttpStatus.ACCEPTED)
   Changes cancelAll(
       JobFilter filter,
@@ -225,6 +232,8 @@ final class JobActionController {
   }
 
   @PostMapping("/{id}/run")
+  @Requires(Right.SUBMIT)
+  @Forwardable
   @ResponseStatus(HttpStatus.ACCEPTED)
   JobView runNow(@PathVariable JobId id, Caller caller) {
     Job job = find(id);
@@ -239,6 +248,8 @@ final class JobActionController {
   }
 
   @DeleteMapping("/{id}")
+  @Requires(Right.SUBMIT)
+  @Forwardable
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void delete(@PathVariable JobId id, Caller caller) {
     Job job = find(id);
@@ -249,6 +260,7 @@ final class JobActionController {
   }
 
   @PostMapping("/delete")
+  @Requires(Right.SUBMIT)
   Changes deleteAll(
       JobFilter filter,
       @Valid Range range,

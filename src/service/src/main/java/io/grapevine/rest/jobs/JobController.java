@@ -12,6 +12,9 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.Parameters;
+import io.grapevine.rest.access.Forwardable;
+import io.grapevine.rest.access.Requires;
+import io.grapevine.rest.access.Right;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.model.SubmissionView;
@@ -69,12 +72,14 @@ final class JobController {
 
   /** Submits a job, which {@link SubmissionArguments} has read from the body and validated. */
   @PostMapping(consumes = MediaType.APPLICATION_JSON_VALUE)
+  @Requires(Right.SUBMIT)
   ResponseEntity<SubmissionView<JobView>> submit(
       JobRequest job, @RequestHeader("Prefer") @Nullable String prefer) {
     return submissions.submit(job, prefer, PATH, views::full, views::accepted);
   }
 
   @PostMapping(path = "/bulk", consumes = MediaType.APPLICATION_JSON_VALUE)
+  @Requires(Right.SUBMIT)
   @ResponseStatus(HttpStatus.ACCEPTED)
   Bulk submitAll(
       @RequestBody(required = false) byte @Nullable [] body,
@@ -103,6 +108,7 @@ final class JobController {
   }
 
   @GetMapping
+  @Requires(Right.READ)
   PageView<JobView> list(
       JobFilter filter,
       @RequestParam @Nullable JobId parent,
@@ -132,6 +138,8 @@ final class JobController {
    * Returns a job. A client without access to it gets only the broadcast outcome, which is public.
    */
   @GetMapping("/{id}")
+  @Requires(Right.READ)
+  @Forwardable
   JobView find(@PathVariable JobId id, Caller caller) {
     return journal
         .find(id)
@@ -142,6 +150,8 @@ final class JobController {
   }
 
   @PostMapping("/{id}/cancel")
+  @Requires(Right.SUBMIT)
+  @Forwardable
   @ResponseStatus(HttpStatus.ACCEPTED)
   JobView cancel(@PathVariable JobId id) {
     return views.full(

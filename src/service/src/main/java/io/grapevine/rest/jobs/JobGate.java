@@ -7,14 +7,18 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.Access;
+import io.grapevine.rest.access.AccessRules;
+import io.grapevine.rest.access.Forwardable;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
+import org.springframework.web.method.HandlerMethod;
 import org.springframework.web.servlet.HandlerInterceptor;
 import org.springframework.web.servlet.HandlerMapping;
 
@@ -60,17 +64,19 @@ public final class JobGate implements HandlerInterceptor {
   @Override
   public boolean preHandle(HttpServletRequest request, HttpServletResponse response, Object handler)
       throws IOException {
-    if (!(request.getAttribute(HandlerMapping.URI_TEMPLATE_VARIABLES_ATTRIBUTE)
-            instanceof Map<?, ?> variables
-        && variables.get("id") instanceof String text)) {
+    if (!(handler instanceof HandlerMethod method && AccessRules.isAboutOneJob(method))) {
       return true;
     }
+    var variables =
+        (Map<?, ?>) request.getAttribute(HandlerMapping.URI_TEMPLATE_VARIABLES_ATTRIBUTE);
+    String text = String.valueOf(variables.get("id"));
+    boolean isForwardable = method.hasMethodAnnotation(Forwardable.class);
     JobId id = JobId.parse(text).orElseThrow(() -> notFound(text, request));
-    if (request.getServletPath().endsWith("/retry") && request.getInputStream().read() >= 0) {
+    if (isForwardable && takesOptions(method) && request.getInputStream().read() >= 0) {
       // A forwarded call has no body, so options in it would be lost.
       throw ProblemException.of(
           ProblemType.INVALID_REQUEST,
-          "A retry has no body. Put new options into the query, as in ?attemptTimeout=2h.");
+          "This call has no body. Put new options into the query, as in ?attemptTimeout=2h.");
     }
     Caller caller = callers.of(id, request, response);
     request.setAttribute(CALLER, caller);
@@ -84,8 +90,10 @@ public final class JobGate implements HandlerInterceptor {
       awaitIfPreferred(id, request, response);
       return true;
     }
+    // A call is forwarded once at most.
     if (job == null
-        && canForward(request)
+        && isForwardable
+        && !Access.isForwarded(request)
         && forwarding.forwardKnown(id, hasFallback, request, response)) {
       return false;
     }
@@ -111,11 +119,8 @@ public final class JobGate implements HandlerInterceptor {
     }
   }
 
-  /** A call is forwarded once at most, and only if it has no body. */
-  private static boolean canForward(HttpServletRequest request) {
-    return !Access.isForwarded(request)
-        && (!request.getMethod().matches("PUT|POST")
-            || request.getServletPath().matches(".*/(cancel|retry|run)"));
+  private static boolean takesOptions(HandlerMethod method) {
+    return List.of(method.getMethod().getParameterTypes()).contains(SubmissionParameters.class);
   }
 
   private static ProblemException notFound(String id, HttpServletRequest request) {

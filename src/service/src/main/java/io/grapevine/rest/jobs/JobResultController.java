@@ -9,6 +9,9 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.Parameters;
+import io.grapevine.rest.access.Forwardable;
+import io.grapevine.rest.access.Requires;
+import io.grapevine.rest.access.Right;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import jakarta.servlet.http.HttpServletResponse;
@@ -54,6 +57,8 @@ final class JobResultController {
   }
 
   @GetMapping(JobController.PATH + "/{id}/result")
+  @Requires(Right.READ)
+  @Forwardable
   ResponseEntity<Resource> result(
       @PathVariable JobId id,
       @RequestHeader(HttpHeaders.RANGE) @Nullable String range,
@@ -65,6 +70,8 @@ final class JobResultController {
   }
 
   @GetMapping(JobController.PATH + "/{id}/payload")
+  @Requires(Right.READ)
+  @Forwardable
   ResponseEntity<Resource> payload(
       @PathVariable JobId id,
       @RequestHeader(HttpHeaders.RANGE) @Nullable String range,

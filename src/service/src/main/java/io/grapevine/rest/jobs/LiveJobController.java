@@ -4,6 +4,8 @@ import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.JobId;
 import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.ClientConnection;
+import io.grapevine.rest.access.Requires;
+import io.grapevine.rest.access.Right;
 import io.grapevine.rest.jobs.SubmissionArguments.SpooledBody;
 import io.grapevine.rest.problem.Links;
 import jakarta.servlet.http.HttpServletResponse;
@@ -26,6 +28,7 @@ final class LiveJobController {
   }
 
   @PostMapping(path = JobController.PATH + "/live", consumes = MediaType.APPLICATION_JSON_VALUE)
+  @Requires(Right.SUBMIT)
   void run(
       SpooledBody body, ApiClient client, ClientConnection connection, HttpServletResponse response)
       throws IOException {

@@ -11,6 +11,8 @@ import io.grapevine.job.data.DurationText;
 import io.grapevine.rest.Contract;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.Parameters;
+import io.grapevine.rest.access.Requires;
+import io.grapevine.rest.access.Right;
 import io.grapevine.rest.model.OptionsView;
 import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.problem.ProblemException;
@@ -81,6 +83,7 @@ final class QueueController {
   }
 
   @GetMapping
+  @Requires(Right.READ)
   PageView<QueueView> list(
       @RequestParam(defaultValue = "1000") @Min(1) @Max(Parameters.MAX_LIMIT) int limit,
       @RequestParam @Nullable WorkType cursor) {
@@ -97,6 +100,7 @@ final class QueueController {
   }
 
   @PutMapping(path = "/{type}", consumes = MediaType.APPLICATION_JSON_VALUE)
+  @Requires(Right.ADMIN)
   QueueView change(@PathVariable WorkType type, @RequestBody byte[] body) {
     ObjectNode change = read(body).remove(READ_ONLY);
     boolean setsRate = change.has("rateLimit");

@@ -7,6 +7,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.membership.Rights;
 import io.grapevine.rest.RestProperties;
+import io.grapevine.rest.access.AccessRules;
 import io.grapevine.rest.access.UnknownKeys;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
@@ -67,6 +68,7 @@ final class RequesterForwarding implements UnknownKeys {
   private final NetworkMembers members;
   private final PeerHttp peers;
   private final Callers callers;
+  private final AccessRules rules;
   private final BatchKinds kinds;
   private final Duration maxWait;
   private final int maxPermits;
@@ -79,6 +81,7 @@ final class RequesterForwarding implements UnknownKeys {
       NetworkMembers members,
       PeerHttp peers,
       Callers callers,
+      AccessRules rules,
       BatchKinds kinds,
       RestProperties properties) {
     this.names = names;
@@ -86,6 +89,7 @@ final class RequesterForwarding implements UnknownKeys {
     this.members = members;
     this.peers = peers;
     this.callers = callers;
+    this.rules = rules;
     this.kinds = kinds;
     this.maxWait = properties.maxWait();
     this.maxPermits = properties.maxEventStreams();
@@ -149,7 +153,7 @@ final class RequesterForwarding implements UnknownKeys {
   @Override
   public boolean forward(HttpServletRequest request, HttpServletResponse response)
       throws IOException {
-    JobId id = PeerHttp.jobOf(request.getMethod(), path(request)).orElse(null);
+    JobId id = rules.forwardableJob(request).orElse(null);
     List<PeerId> origins = id == null ? List.of() : origins(id);
     if (id == null || origins.size() != 1 || !permits.tryAcquire()) {
       return false;

@@ -17,6 +17,8 @@ import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.Access;
+import io.grapevine.rest.access.Requires;
+import io.grapevine.rest.access.Right;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.model.ScheduleView;
@@ -91,6 +93,7 @@ final class ScheduleController {
   }
 
   @PutMapping(path = "/{name}", consumes = MediaType.APPLICATION_JSON_VALUE)
+  @Requires(Right.SUBMIT)
   ResponseEntity<ScheduleView> put(
       @PathVariable String name,
       @RequestBody byte[] body,
@@ -144,6 +147,7 @@ final class ScheduleController {
   }
 
   @PostMapping("/{name}/run")
+  @Requires(Right.SUBMIT)
   ResponseEntity<JobView> run(
       @PathVariable String name,
       @RequestParam @Nullable String submitter,
@@ -191,6 +195,7 @@ final class ScheduleController {
   }
 
   @GetMapping("/{name}")
+  @Requires(Right.READ)
   ScheduleView find(
       @PathVariable String name,
       @RequestParam @Nullable String submitter,
@@ -200,6 +205,7 @@ final class ScheduleController {
   }
 
   @GetMapping
+  @Requires(Right.READ)
   PageView<ScheduleView> list(
       @RequestParam(defaultValue = Parameters.LIMIT_DEFAULT) @Min(1) @Max(MAX_LIMIT) int limit,
       @RequestParam(defaultValue = "") String cursor,
@@ -218,6 +224,7 @@ final class ScheduleController {
   }
 
   @DeleteMapping(path = "/{name}", produces = MediaType.ALL_VALUE)
+  @Requires(Right.SUBMIT)
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void delete(
       @PathVariable String name,

@@ -12,6 +12,8 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.MembershipException;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.membership.Rights;
+import io.grapevine.rest.access.Requires;
+import io.grapevine.rest.access.Right;
 import io.grapevine.rest.model.InvitationView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
@@ -59,6 +61,7 @@ final class MemberController {
   }
 
   @PostMapping("/invitations")
+  @Requires(Right.ADMIN)
   @ResponseStatus(HttpStatus.CREATED)
   InvitationView invite(@RequestBody(required = false) @Nullable RightsRequest request)
       throws MembershipException {
@@ -66,6 +69,7 @@ final class MemberController {
   }
 
   @PutMapping("/members/{peerId}/types")
+  @Requires(Right.ADMIN)
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void setTypes(@PathVariable PeerId peerId, @RequestBody TypesRequest request)
       throws MembershipException {
@@ -104,6 +108,7 @@ final class MemberController {
   }
 
   @GetMapping("/members")
+  @Requires(Right.READ)
   Members list() {
     PeerId self = names.self();
     Set<PeerId> connected = connected();
@@ -185,6 +190,7 @@ final class MemberController {
   }
 
   @DeleteMapping("/members/{peerId}")
+  @Requires(Right.ADMIN)
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void remove(@PathVariable PeerId peerId) throws MembershipException {
     PeerId peer = member(peerId);
@@ -198,6 +204,7 @@ final class MemberController {
 
   /** A job never moves to another store, so this machine must finish its jobs before it leaves. */
   @PostMapping("/leave")
+  @Requires(Right.ADMIN)
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void leave() throws MembershipException {
     List<JobId> open = journal.open();
@@ -215,6 +222,7 @@ final class MemberController {
   }
 
   @PutMapping("/administrators/{peerId}")
+  @Requires(Right.ADMIN)
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void appoint(@PathVariable PeerId peerId) throws MembershipException {
     members.appoint(member(peerId));

@@ -10,6 +10,8 @@ import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.Parameters;
+import io.grapevine.rest.access.Requires;
+import io.grapevine.rest.access.Right;
 import io.grapevine.rest.model.NetworkView;
 import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.model.WorkTypeView;
@@ -49,11 +51,13 @@ final class NetworkController {
   }
 
   @GetMapping("/network")
+  @Requires(Right.READ)
   NetworkView network() {
     return NetworkView.of(service.network(), names);
   }
 
   @GetMapping("/workers")
+  @Requires(Right.READ)
   PageView<WorkerView> workers(
       @RequestParam @Nullable WorkType type,
       @RequestParam(defaultValue = Parameters.LIMIT_DEFAULT) @Min(1) @Max(Parameters.MAX_LIMIT)
@@ -73,6 +77,7 @@ final class NetworkController {
   }
 
   @GetMapping("/work-types")
+  @Requires(Right.READ)
   PageView<WorkTypeView> workTypes() {
     return new PageView<>(
         types.all().stream().map(this::customized).map(WorkTypeView::of).toList(), null);
@@ -87,6 +92,7 @@ final class NetworkController {
   }
 
   @GetMapping("/doctor")
+  @Requires(Right.READ)
   Findings examine() {
     return new Findings(doctor.examine());
   }

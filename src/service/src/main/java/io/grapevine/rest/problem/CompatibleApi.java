@@ -1,5 +1,7 @@
 package io.grapevine.rest.problem;
 
+import org.springframework.http.ProblemDetail;
+
 /**
  * An HTTP API of another project that a feature serves beside Grapevine's own; declare it as a
  * bean. Its clients cannot read problems (RFC 9457), so every error below its paths is translated,
@@ -14,11 +16,11 @@ public interface CompatibleApi {
   boolean owns(String path);
 
   /** The body of an error, which is sent as JSON. */
-  Object error(Problem problem);
+  Object error(ProblemDetail problem);
 
   /** The HTTP status of an error. */
-  default int status(Problem problem) {
-    return problem.status();
+  default int status(ProblemDetail problem) {
+    return problem.getStatus();
   }
 
   /** Whether its clients read an error in the last line of an NDJSON stream. */

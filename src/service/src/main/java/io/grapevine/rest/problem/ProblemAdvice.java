@@ -15,6 +15,7 @@ import jakarta.servlet.http.HttpServletResponse;
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
 import java.io.IOException;
+import java.net.URI;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
@@ -30,6 +31,7 @@ import org.springframework.core.MethodParameter;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.http.MediaType;
+import org.springframework.http.ProblemDetail;
 import org.springframework.http.ResponseEntity;
 import org.springframework.http.converter.HttpMessageNotReadableException;
 import org.springframework.security.web.firewall.RequestRejectedException;
@@ -134,29 +136,29 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
     return null;
   }
 
-  private static Problem problemOf(Exception cause, int status) {
+  private static ProblemDetail problemOf(Exception cause, int status) {
     return switch (cause) {
       case Exception _ when DamagedDataException.isCauseOf(cause) ->
-          Problem.of(
+          Problems.of(
               ProblemType.DATA_DAMAGED,
               "This data is damaged on the disk of this peer. Submit the job again; the log of the"
                   + " peer names the store.");
       case HttpRequestMethodNotSupportedException method ->
-          Problem.of(
+          Problems.of(
               ProblemType.METHOD_NOT_ALLOWED,
               "This path does not answer %s. It answers %s."
                   .formatted(method.getMethod(), method.getSupportedHttpMethods()));
       case HttpMediaTypeNotSupportedException type ->
-          Problem.of(
+          Problems.of(
               ProblemType.UNSUPPORTED_MEDIA_TYPE,
               "Send the body as %s.".formatted(named(type.getSupportedMediaTypes())));
       case HttpMediaTypeNotAcceptableException type ->
-          Problem.of(
+          Problems.of(
               ProblemType.NOT_ACCEPTABLE,
               "Accept %s, or leave the header out."
                   .formatted(named(type.getSupportedMediaTypes())));
       case HttpMessageNotReadableException _ ->
-          Problem.of(ProblemType.MALFORMED_JSON, "The body is missing or could not be read.");
+          Problems.of(ProblemType.MALFORMED_JSON, "The body is missing or could not be read.");
       case MethodArgumentTypeMismatchException mismatch -> mismatch(mismatch);
       case HandlerMethodValidationException invalid ->
           wrong(invalid.getParameterValidationResults().getFirst().getMethodParameter());
@@ -167,12 +169,12 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
         String name = invalid.getFieldError().getField();
         yield wrong(name, expected(invalid.getFieldType(name)));
       }
-      default -> status >= 500 ? internal(cause) : Problem.ofStatus(status);
+      default -> status >= 500 ? internal(cause) : Problems.ofStatus(status);
     };
   }
 
   /** A converter may throw a problem of its own, as that for peer ids does. */
-  private static Problem mismatch(MethodArgumentTypeMismatchException mismatch) {
+  private static ProblemDetail mismatch(MethodArgumentTypeMismatchException mismatch) {
     return mismatch.getMostSpecificCause() instanceof ProblemException own
             && !mismatch.getName().equals(CURSOR)
         ? own.problem()
@@ -180,7 +182,7 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
   }
 
   /** Says what the parameter accepts, whether its value was missing, malformed or out of range. */
-  private static Problem wrong(MethodParameter parameter) {
+  private static ProblemDetail wrong(MethodParameter parameter) {
     String name = requireNonNull(parameter.getParameterName());
     if (name.equals(CURSOR)) {
       return wrong(name, "must be the nextCursor of an earlier page");
@@ -196,7 +198,7 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
                 + (max == null ? "" : " to " + max.value()));
   }
 
-  private static Problem wrong(String parameter, String expected) {
+  private static ProblemDetail wrong(String parameter, String expected) {
     return ProblemException.invalidRequest(ValidationError.inParameter(parameter, expected))
         .problem();
   }
@@ -207,10 +209,12 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
         : Optional.ofNullable(type).map(EXPECTED::get).orElse("is malformed");
   }
 
-  private static Problem internal(Exception cause) {
+  private static ProblemDetail internal(Exception cause) {
     String id = UUID.randomUUID().toString();
     log.error("request failed with internal error {}", id, cause);
-    return Problem.ofStatus(500).withInstance("urn:uuid:" + id);
+    ProblemDetail problem = Problems.ofStatus(500);
+    problem.setInstance(URI.create("urn:uuid:" + id));
+    return problem;
   }
 
   private static String named(List<MediaType> types) {

@@ -1,5 +1,6 @@
 package io.grapevine.rest.problem;
 
+import jakarta.annotation.security.PermitAll;
 import jakarta.servlet.RequestDispatcher;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -18,6 +19,7 @@ import org.springframework.web.bind.annotation.RestController;
 final class ProblemErrorController implements ErrorController {
 
   @RequestMapping("${spring.web.error.path:/error}")
+  @PermitAll
   void error(HttpServletRequest request, HttpServletResponse response) throws IOException {
     int status =
         request.getAttribute(RequestDispatcher.ERROR_STATUS_CODE) instanceof Integer code
@@ -28,6 +30,6 @@ final class ProblemErrorController implements ErrorController {
       // Tomcat reports malformed chunked encoding as a 500, although it is the client's error.
       status = 400;
     }
-    ProblemWriter.write(request, response, Problem.ofStatus(status));
+    ProblemWriter.write(request, response, Problems.ofStatus(status));
   }
 }

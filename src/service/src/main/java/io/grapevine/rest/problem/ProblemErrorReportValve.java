@@ -11,6 +11,7 @@ import org.apache.catalina.valves.ErrorReportValve;
 import org.apache.juli.logging.Log;
 import org.apache.juli.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.springframework.http.ProblemDetail;
 
 /**
  * Answers requests that Tomcat refuses before any servlet, such as those with illegal characters in
@@ -34,12 +35,12 @@ public final class ProblemErrorReportValve extends ErrorReportValve {
       return;
     }
     try {
-      Problem problem = Problem.ofStatus(status);
+      ProblemDetail problem = Problems.ofStatus(status);
       Optional<ServletContext> application = application();
       ProblemWriter.write(
           application.flatMap(context -> CompatibleApis.of(request, context)).orElse(null),
           response,
-          problem.below(application.map(ServletContext::getContextPath).orElse("")));
+          Problems.below(problem, application.map(ServletContext::getContextPath).orElse("")));
       response.finishResponse();
     } catch (IOException gone) {
       log.debug("the client left before its error was sent", gone);

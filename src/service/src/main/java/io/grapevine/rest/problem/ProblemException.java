@@ -5,13 +5,15 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.springframework.http.ProblemDetail;
 
 /** Ends a call with a problem. It has no stack trace, since it is a response and not a defect. */
 public final class ProblemException extends RuntimeException {
   private static final Duration RETRY_AFTER = Duration.ofSeconds(5);
 
   private final ProblemType type;
-  private final Problem problem;
+  private final String detail;
+  private final List<ValidationError> errors;
   private final @Nullable Duration retryAfter;
   private @Nullable String location;
 
@@ -22,14 +24,8 @@ public final class ProblemException extends RuntimeException {
       @Nullable Duration retryAfter) {
     super(type.slug() + ": " + detail, null, false, false);
     this.type = type;
-    this.problem =
-        new Problem(
-            type.uri(),
-            type.title(),
-            type.status(),
-            detail,
-            null,
-            errors.isEmpty() ? null : List.copyOf(errors));
+    this.detail = detail;
+    this.errors = List.copyOf(errors);
     this.retryAfter = retryAfter;
   }
 
@@ -99,10 +95,14 @@ public final class ProblemException extends RuntimeException {
 
   /** The text for the client. */
   public String detail() {
-    return String.valueOf(problem.detail());
+    return detail;
   }
 
-  Problem problem() {
+  ProblemDetail problem() {
+    ProblemDetail problem = Problems.of(type, detail);
+    if (!errors.isEmpty()) {
+      problem.setProperty("errors", errors);
+    }
     return problem;
   }
 

@@ -9,11 +9,17 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.MediaType;
+import org.springframework.http.ProblemDetail;
+import org.springframework.http.converter.json.ProblemDetailJacksonMixin;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Writes problems in the form of the API that was called. */
+/**
+ * Writes problems in the form of the API that was called. It writes to the servlet response,
+ * because filters and Tomcat's error valve refuse requests that never reach Spring MVC.
+ */
 public final class ProblemWriter {
-  private static final JsonMapper JSON = JsonMapper.shared();
+  private static final JsonMapper JSON =
+      JsonMapper.builder().addMixIn(ProblemDetail.class, ProblemDetailJacksonMixin.class).build();
 
   private ProblemWriter() {}
 
@@ -38,10 +44,12 @@ public final class ProblemWriter {
     write(request, response, cause.problem());
   }
 
-  static void write(HttpServletRequest request, HttpServletResponse response, Problem problem)
+  static void write(HttpServletRequest request, HttpServletResponse response, ProblemDetail problem)
       throws IOException {
     write(
-        CompatibleApis.of(request).orElse(null), response, problem.below(request.getContextPath()));
+        CompatibleApis.of(request).orElse(null),
+        response,
+        Problems.below(problem, request.getContextPath()));
   }
 
   /**
@@ -62,13 +70,14 @@ public final class ProblemWriter {
       return false;
     }
     String error =
-        JSON.writeValueAsString(body(api, cause.problem().below(request.getContextPath())));
+        JSON.writeValueAsString(
+            body(api, Problems.below(cause.problem(), request.getContextPath())));
     String text = hasEvents ? "\nevent: error\ndata: " + error + "\n\n" : error + "\n";
     response.getOutputStream().write(LineSeparators.escape(text.getBytes(UTF_8)));
     return true;
   }
 
-  private static Object body(@Nullable CompatibleApi api, Problem problem) {
+  private static Object body(@Nullable CompatibleApi api, ProblemDetail problem) {
     return api == null ? problem : api.error(problem);
   }
 
@@ -76,10 +85,11 @@ public final class ProblemWriter {
    * Writes the error in the format of a compatible API, or as an RFC 9457 problem if {@code api} is
    * null.
    */
-  static void write(@Nullable CompatibleApi api, HttpServletResponse response, Problem problem)
+  static void write(
+      @Nullable CompatibleApi api, HttpServletResponse response, ProblemDetail problem)
       throws IOException {
     byte[] body = JSON.writeValueAsBytes(body(api, problem));
-    response.setStatus(api == null ? problem.status() : api.status(problem));
+    response.setStatus(api == null ? problem.getStatus() : api.status(problem));
     response.setContentType(
         api == null ? MediaType.APPLICATION_PROBLEM_JSON_VALUE : MediaType.APPLICATION_JSON_VALUE);
     response.setContentLength(body.length);

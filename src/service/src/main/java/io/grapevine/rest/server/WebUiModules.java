@@ -1,6 +1,7 @@
 package io.grapevine.rest.server;
 
 import io.grapevine.rest.Feature;
+import jakarta.annotation.security.PermitAll;
 import java.util.List;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.core.io.ClassPathResource;
@@ -20,6 +21,7 @@ final class WebUiModules implements WebMvcConfigurer {
   }
 
   @GetMapping(path = "/page/features.json", produces = MediaType.APPLICATION_JSON_VALUE)
+  @PermitAll
   List<String> names() {
     return features.stream().map(Feature::name).sorted().toList();
   }

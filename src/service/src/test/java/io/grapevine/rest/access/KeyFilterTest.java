@@ -78,7 +78,7 @@ class KeyFilterTest {
       access = new Access(new AccessProperties(false, false, file, keys), false, false);
       tokens = new Tokens(access, LoginStore.open(database), () -> now);
       var check = new KeyCheck(access, null, new JwtAuthenticationConverter());
-      var problems = new AccessProblems(new AccessRules(List.of()));
+      var problems = new AccessProblems(new AccessRules(Map::of));
       filter = new KeyFilter(access, check, tokens, guesses, (_, _) -> false, problems);
     }
 

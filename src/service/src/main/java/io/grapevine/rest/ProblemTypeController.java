@@ -1,5 +1,10 @@
-package io.grapevine.rest.problem;
+package io.grapevine.rest;
 
+import io.grapevine.rest.access.Requires;
+import io.grapevine.rest.access.Right;
+import io.grapevine.rest.problem.Links;
+import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
 import java.util.Arrays;
 import java.util.List;
 import org.springframework.http.MediaType;
@@ -14,11 +19,13 @@ import org.springframework.web.bind.annotation.RestController;
 final class ProblemTypeController {
 
   @GetMapping
+  @Requires(Right.READ)
   Kinds list() {
     return new Kinds(Arrays.stream(ProblemType.values()).map(Kind::of).toList());
   }
 
   @GetMapping("/{name}")
+  @Requires(Right.READ)
   Kind find(@PathVariable("name") String name) {
     return ProblemType.ofSlug(name)
         .map(Kind::of)
