@@ -1,6 +1,5 @@
-# The contract of Grapevine's HTTP API, written by hand. A peer serves this file, and checks query parameters and
-# submissions against it; x-errorMessage has its sentences for wrong values. ContractAgreementTest holds the
-# controllers and their records against this file.
+# The contract of Grapevine's HTTP API, written by hand. A peer serves this file, and refuses query parameters that it
+# does not name. ContractAgreementTest holds the controllers and their records against this file.
 openapi: "3.1.0"
 info:
   title: Grapevine
@@ -2864,16 +2863,8 @@ components:
             type: string
             maxLength: 2048
             pattern: ^\s*[hH][tT][tT][pP][sS]?://[^/?#@\s]+([/?#]|\s*$)
-            x-errorMessage:
-              type: must be a string
-              maxLength: must have at most 2048 characters
-              pattern: must be an absolute http or https URL without a user name
           maxItems: 10000
           minItems: 1
-          x-errorMessage:
-            type: must be a list of URLs
-            minItems: must have at least one URL
-            maxItems: must have at most 10000 URLs
         depth:
           type: [integer, "null"]
           format: int32
@@ -2882,7 +2873,6 @@ components:
           examples: [2]
           maximum: 100000
           minimum: 0
-          x-errorMessage: must be a whole number from 0 to 100000
         maxPages:
           type: [integer, "null"]
           format: int32
@@ -2890,12 +2880,10 @@ components:
           examples: [500]
           maximum: 100000
           minimum: 1
-          x-errorMessage: must be a whole number from 1 to 100000
         scope:
           anyOf:
             - type: string
               enum: [HOST, DOMAIN, ANY]
-              x-errorMessage: must be HOST, DOMAIN or ANY
             - type: "null"
           description: >-
             Which links are followed. HOST: those to the hosts of the start pages, with or without www. DOMAIN: also
@@ -2904,16 +2892,10 @@ components:
           type: [boolean, "null"]
           description: >-
             Whether the pages in the sitemaps of the start pages' sites are start pages too. Default: false.
-          x-errorMessage: must be true or false
         page:
           type: [object, "null"]
           description: Further members of each page's payload; see the work type web-scrape.
-          x-errorMessage: must be an object
       required: [urls]
-      x-errorMessage:
-        type: must be an object
-        additionalProperties: is not a member of a crawl; those are urls, depth, maxPages, scope, sitemap and page
-        required: {urls: "is required: a list of URLs"}
 
     EventPage:
       type: object
@@ -3371,9 +3353,6 @@ components:
           description: Work type; see /api/v1/work-types.
           examples: [echo]
           pattern: ^[a-z0-9]([a-z0-9.-]{0,62}[a-z0-9])?$
-          x-errorMessage:
-            type: must be a string
-            pattern: must be 1 to 64 lower-case letters, digits, dots and hyphens, such as web-scrape
         payload:
           description: >-
             Input of the work type: any JSON value that fits its schema. The worker gets it byte for byte as it was
@@ -3385,26 +3364,17 @@ components:
             usually a year; a minute for a live job.
           examples: [30s, PT30S]
           pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
-          x-errorMessage:
-            type: "must be a string: a time with its unit, such as 30s"
-            pattern: must be a time above zero, such as 500ms, 30s, 5m, 2h, 3d or PT30S
         labels:
           type: [object, "null"]
           propertyNames: {pattern: '^[^=\x00-\x20][^=\x00]{0,62}$'}
           additionalProperties:
             type: string
             pattern: ^[^\x00]{0,255}$
-            x-errorMessage:
-              type: must be a string
-              pattern: must be a string of at most 255 characters, without NUL characters
           description: >-
             Names and values by which lists can be filtered: at most 32, names of 1 to 63 characters without =, values
             of at most 255.
           examples: [{team: search}]
           maxProperties: 32
-          x-errorMessage:
-            type: must be an object whose members are strings
-            maxProperties: must have at most 32 members
         maxAttempts:
           type: [integer, "null"]
           format: int32
@@ -3412,15 +3382,10 @@ components:
           examples: [3]
           maximum: 2147483647
           minimum: 1
-          x-errorMessage:
-            type: must be a whole number, at least 1
-            minimum: must be a whole number, at least 1
-            maximum: is too large
         delivery:
           anyOf:
             - type: string
               enum: [AT_LEAST_ONCE, AT_MOST_ONCE, LIVE]
-              x-errorMessage: must be AT_LEAST_ONCE or AT_MOST_ONCE
             - type: "null"
           description: >-
             AT_LEAST_ONCE: another worker tries after a failure, so the job may run more than once. AT_MOST_ONCE: no
@@ -3430,7 +3395,7 @@ components:
           anyOf: [{$ref: "#/components/schemas/Requirements"}, {type: "null"}]
           description: "Requirements on the worker's attributes. Default: none."
         policy:
-          anyOf: [{type: string, enum: [SOONEST, FAIR], x-errorMessage: must be SOONEST or FAIR}, {type: "null"}]
+          anyOf: [{type: string, enum: [SOONEST, FAIR]}, {type: "null"}]
           description: >-
             How to choose among the workers that bid. SOONEST: the one that is expected to deliver first. FAIR: the one
             that has done the least work. Default: that of the peer.
@@ -3438,7 +3403,6 @@ components:
           anyOf:
             - type: string
               enum: [HIGH, NORMAL, LOW]
-              x-errorMessage: must be HIGH, NORMAL or LOW
             - type: "null"
           description: >-
             Priority in the queue of the store. While jobs of all priorities wait, six of ten that start are HIGH, three
@@ -3450,15 +3414,11 @@ components:
             unless it is live; otherwise the time that the job has left.
           examples: [10s, PT10S]
           pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
-          x-errorMessage:
-            type: "must be a string: a time with its unit, such as 10s"
-            pattern: must be a time above zero, such as 500ms, 10s, 5m, 2h, 3d or PT10S
         workers:
           type: [array, "null"]
           description: "Peer ids of the only workers that may run the job. Default: any worker."
           items: {$ref: "#/components/schemas/PeerId"}
           maxItems: 64
-          x-errorMessage: {type: must be a list of peer ids, maxItems: must have at most 64 peer ids}
         preferredWorker:
           anyOf: [{$ref: "#/components/schemas/PeerId"}, {type: "null"}]
           description: "Gets the job if it has a free slot, even if others are faster. Default: none."
@@ -3471,9 +3431,7 @@ components:
           items:
             type: string
             pattern: "^[!-~]([ -~]{0,252}[!-~])?$"
-            x-errorMessage: must be the name of a client, such as alice or bob@nas
           maxItems: 16
-          x-errorMessage: {type: must be a list of clients, maxItems: must have at most 16 clients}
         callback:
           type: [string, "null"]
           description: >-
@@ -3481,17 +3439,12 @@ components:
             grapevine.callbacks.allowed-networks. Not for live jobs. Default: none.
           maxLength: 2048
           pattern: ^https?://
-          x-errorMessage:
-            type: must be a string
-            maxLength: must have at most 2048 characters
-            pattern: must be a URL that begins with https:// or http://
         runAt:
           type: [string, "null"]
           format: date-time
           description: >-
             The job is SCHEDULED until this time, at most ten years ahead. A time in the past means now. Live jobs
             can have none of runAt, delay, backoff, concurrencyKey and after.
-          x-errorMessage: must be an RFC 3339 time, such as 2026-01-31T12:00:00Z
         delay:
           anyOf: [{$ref: "#/components/schemas/Delay"}, {type: "null"}]
           description: The same as runAt, counted from now. A job can have only one of the two.
@@ -3505,28 +3458,24 @@ components:
             those that are due. A job keeps its key during a backoff.
           examples: [customer-17]
           pattern: ^[^\x00]{1,255}$
-          x-errorMessage: must be a string of 1 to 255 characters, without NUL characters
         concurrencyLimit:
           type: [integer, "null"]
           format: int32
           description: "It needs a concurrencyKey. Default: 1."
           maximum: 1000
           minimum: 1
-          x-errorMessage: must be a whole number from 1 to 1000
         after:
           type: [array, "null"]
           description: >-
             Jobs and batches of this client, in this store, that must succeed before the job starts. If one of them ends
             otherwise, the job is cancelled.
-          items: {type: string, format: uuid, x-errorMessage: must be the id of a job or batch}
+          items: {type: string, format: uuid}
           maxItems: 100
-          x-errorMessage: {type: must be a list of ids, maxItems: must name at most 100 jobs}
         afterAny:
           type: [array, "null"]
           description: Like after, but the job starts when these have ended, with whatever outcome.
-          items: {type: string, format: uuid, x-errorMessage: must be the id of a job or batch}
+          items: {type: string, format: uuid}
           maxItems: 100
-          x-errorMessage: {type: must be a list of ids, maxItems: must name at most 100 jobs}
         uniqueKey:
           type: [string, "null"]
           description: >-
@@ -3534,22 +3483,15 @@ components:
             that job, with its payload and its due time. It cannot be combined with after, afterAny or payloadFrom.
           minLength: 1
           maxLength: 255
-          x-errorMessage: must be a text of 1 to 255 characters
         payloadFrom:
           type: [string, "null"]
           format: uuid
           description: >-
             In place of payload: one of your own jobs, whose result becomes the payload once it has succeeded. A job needs
             exactly one of the two. It cannot be used for a type whose payload has requirements or secrets.
-          x-errorMessage: must be the id of a job
       required: [type]
       if: {required: [payloadFrom]}
       else: {required: [payload]}
-      x-errorMessage:
-        type: must be an object
-        additionalProperties: is not a member of a job
-        required:
-          type: "is required: the name of a work type, such as echo"
 
     Backoff:
       type: object
@@ -3563,16 +3505,11 @@ components:
           anyOf: [{$ref: "#/components/schemas/TimeLimit"}, {type: "null"}]
           description: "The longest pause. Default: 6 hours, or initial if that is longer."
       required: [initial]
-      x-errorMessage:
-        type: must be an object with the members initial and max
-        additionalProperties: is not a member of a backoff; those are initial and max
-        required: {initial: "is required: the first pause, such as 30s"}
 
     Delay:
       type: string
       description: A time that may be zero, such as 0s, 30s, 5m, 2h, 3d or PT30S.
       pattern: ^(?=.*[0-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
-      x-errorMessage: must be a time with its unit, such as 30s, 5m, 2h, 3d or PT30S
 
     JobChanges:
       type: object
@@ -3689,7 +3626,6 @@ components:
       description: >-
         The options for new jobs of this type that do not name their own, within the limits of the peer. A change replaces
         all three, so an empty object removes them. A schedule keeps those that it was made with, and live jobs get none.
-      x-errorMessage: {additionalProperties: "is not a default of a queue; those are attemptTimeout, maxAttempts and backoff"}
       properties:
         attemptTimeout:
           anyOf: [{$ref: "#/components/schemas/TimeLimit"}, {type: "null"}]
@@ -3698,7 +3634,6 @@ components:
           format: int32
           minimum: 1
           maximum: 2147483647
-          x-errorMessage: must be a whole number, at least 1
         backoff:
           anyOf: [{$ref: "#/components/schemas/Backoff"}, {type: "null"}]
 
@@ -3743,36 +3678,33 @@ components:
       type: object
       additionalProperties: false
       description: New rules for a queue. Members that only answers have are ignored, and other unknown ones are refused.
-      x-errorMessage: {additionalProperties: "is not a rule of a queue; those are paused, rateLimit, reward and defaults"}
       properties:
-        defaults: {$ref: "#/components/schemas/QueueDefaults"}
+        defaults:
+          anyOf: [{$ref: "#/components/schemas/QueueDefaults"}, {type: "null"}]
         paused:
-          type: boolean
+          type: [boolean, "null"]
           description: >-
             A paused queue accepts jobs and starts none, and live jobs get 503. Waiting jobs do not expire, and their
             timeouts count anew from the end of the pause.
-          x-errorMessage: must be true or false
         rateLimit:
           anyOf: [{$ref: "#/components/schemas/RateLimit"}, {type: "null"}]
           description: Null removes the limit.
         reward:
-          type: integer
+          type: [integer, "null"]
           format: int64
           minimum: 0
           maximum: 1000000
           description: >-
             What a worker earns for each job, or item of a batch, that succeeds. A change applies within about a second.
             Live jobs earn nothing. It is a record, and no payment.
-          x-errorMessage: must be a whole number from 0 to 1000000
 
     RateLimit:
       type: object
       additionalProperties: false
       description: At most so many attempts and items of batches are awarded in any period of this length. Each starts a moment later.
-      x-errorMessage: {type: must be an object with jobs and per, required: is missing, additionalProperties: is not a member of a rate limit}
       properties:
-        jobs: {type: integer, format: int32, minimum: 1, maximum: 1000000000, x-errorMessage: must be a whole number from 1 to 1000000000}
-        per: {type: string, description: A duration from 0.1 seconds to 366 days., examples: [1m], x-errorMessage: must be a duration such as 1m}
+        jobs: {type: integer, format: int32, minimum: 1, maximum: 1000000000}
+        per: {type: string, description: A duration from 0.1 seconds to 366 days., examples: [1m]}
       required: [jobs, per]
 
     LabelPair:
@@ -3985,7 +3917,6 @@ components:
       type: string
       description: The id of a peer, which is its Ed25519 public key in base58.
       pattern: ^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$
-      x-errorMessage: must be a peer id, as in /api/v1/workers
 
     Problem:
       type: object
@@ -4075,11 +4006,6 @@ components:
           maxLength: 63
           minLength: 1
           pattern: ^( *[!-~][ -~]*)?$
-          x-errorMessage:
-            type: must be a string
-            pattern: must be of printable ASCII characters
-            minLength: must have 1 to 63 characters
-            maxLength: must have 1 to 63 characters
         is:
           type: string
           description: >-
@@ -4087,17 +4013,12 @@ components:
             separated by commas. CONTAINS: the attribute is such a list, and has the value. AT_LEAST, AT_MOST: compares
             numbers. USES: like AT_LEAST, and the job uses this much of the attribute while it runs.
           enum: [EQUALS, DIFFERS, ONE_OF, CONTAINS, AT_LEAST, AT_MOST, USES]
-          x-errorMessage: must be EQUALS, DIFFERS, ONE_OF, CONTAINS, AT_LEAST, AT_MOST or USES
         value:
           type: string
           description: A string, also for numbers.
           examples: [eu]
           maxLength: 255
           pattern: ^[ -~]*$
-          x-errorMessage:
-            type: must be a string, also for numbers
-            maxLength: must have at most 255 characters
-            pattern: must be of printable ASCII characters
       required: [attribute, is, value]
       if: {properties: {is: {enum: [AT_LEAST, AT_MOST]}}}
       then: {properties: {value: {pattern: "^-?[0-9]{1,18}([.][0-9]{1,12})?$"}}}
@@ -4107,13 +4028,6 @@ components:
         else:
           if: {properties: {is: {const: CONTAINS}}}
           then: {properties: {value: {pattern: "^([^, ]([^,]*[^, ])?)?$"}}}
-      x-errorMessage:
-        type: must be an object with attribute, is and value
-        additionalProperties: is not a member of a requirement; those are attribute, is and value
-        required:
-          attribute: "is required: the name of an attribute"
-          is: "is required: a comparison, such as EQUALS"
-          value: "is required: a string"
 
     Requirements:
       type: object
@@ -4124,15 +4038,10 @@ components:
           type: array
           description: A worker that misses one of these does not get the job.
           items: {$ref: "#/components/schemas/Requirement"}
-          x-errorMessage: must be a list of requirements
         soft:
           type: array
           description: Workers that meet more of these are preferred.
           items: {$ref: "#/components/schemas/Requirement"}
-          x-errorMessage: must be a list of requirements
-      x-errorMessage:
-        type: must be an object with the lists hard and soft
-        additionalProperties: is not a member of requirements; those are hard and soft
 
     Result:
       type: object
@@ -4224,7 +4133,6 @@ components:
       type: string
       description: A time above zero, such as 500ms, 30s, 5m, 2h, 3d or PT30S.
       pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
-      x-errorMessage: must be a time above zero, such as 500ms, 30s, 5m, 2h, 3d or PT30S
 
     TokenSum:
       type: object

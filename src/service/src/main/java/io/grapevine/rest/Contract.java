@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.toCollection;
 
-import io.grapevine.work.runner.JsonSchema;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -83,57 +82,6 @@ public final class Contract {
                     .filter(parameter -> parameter.path("in").asString().equals("query"))
                     .map(parameter -> parameter.path("name").asString())
                     .collect(toCollection(TreeSet::new)));
-  }
-
-  /**
-   * Compiles the schema of a request body, such as {@code JobSubmission}. It refuses null, so the
-   * caller drops members that are null first.
-   */
-  public static JsonSchema schema(String name) {
-    return JsonSchema.compile(
-        forValidator(TREE.requiredAt("/components/schemas/" + name)).toString());
-  }
-
-  /**
-   * Copies a schema for the validator, with each {@code $ref} inlined and without the null
-   * alternatives, for which it would report a second error. Conditions and rules for the names of
-   * members are left out as well: the code that reads the request checks them, and can say more
-   * exactly what is wrong.
-   */
-  private static JsonNode forValidator(JsonNode schema) {
-    if (!schema.isObject()) {
-      return schema;
-    }
-    if (schema.at("/anyOf/1/type").asString("").equals("null")) {
-      return forValidator(schema.at("/anyOf/0"));
-    }
-    ObjectNode copy = JsonMapper.shared().createObjectNode();
-    resolve(schema)
-        .forEachEntry(
-            (name, value) -> {
-              switch (name) {
-                case "x-errorMessage" ->
-                    copy.set("errorMessage", byKeyword(value, resolve(schema)));
-                case "type" ->
-                    copy.set(name, value.isArray() ? value.path(0) : forValidator(value));
-                case "if", "then", "else", "propertyNames" -> {}
-                default -> copy.set(name, forValidator(value));
-              }
-            });
-    return copy;
-  }
-
-  /**
-   * Expands an {@code x-errorMessage} that is a single string into one message for each keyword of
-   * the schema.
-   */
-  private static JsonNode byKeyword(JsonNode sentences, JsonNode schema) {
-    if (sentences.isObject()) {
-      return sentences;
-    }
-    ObjectNode all = JsonMapper.shared().createObjectNode();
-    schema.propertyNames().forEach(keyword -> all.set(keyword, sentences));
-    return all;
   }
 
   /** Follows a {@code $ref}, or returns the node itself if it has none. */

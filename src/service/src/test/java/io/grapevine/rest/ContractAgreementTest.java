@@ -9,8 +9,8 @@ import io.grapevine.coordination.Queues;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.rest.access.AccessRules;
 import io.grapevine.rest.access.Right;
-import io.grapevine.rest.model.OptionsView;
-import io.grapevine.rest.model.RawJson;
+import io.grapevine.rest.binding.RawJson;
+import io.grapevine.rest.model.JobSubmission;
 import io.grapevine.rest.model.RequirementsView;
 import io.grapevine.rest.model.SubmissionView;
 import io.grapevine.rest.problem.CompatibleApi;
@@ -87,8 +87,8 @@ public class ContractAgreementTest extends RestTest {
   /** In these, a nullable member is one that a client may leave out. */
   private static final Set<Class<?>> ALSO_SUBMITTED =
       Set.of(
-          OptionsView.class,
-          OptionsView.BackoffView.class,
+          JobSubmission.class,
+          JobSubmission.BackoffView.class,
           RequirementsView.class,
           Queues.Defaults.class,
           BackoffPolicy.class);

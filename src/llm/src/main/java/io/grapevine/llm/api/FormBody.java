@@ -2,7 +2,7 @@ package io.grapevine.llm.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.rest.JsonBody;
+import io.grapevine.rest.binding.JsonBody;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import jakarta.servlet.http.HttpServletRequest;

@@ -13,7 +13,7 @@ import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.llm.worker.InferenceHandler;
 import io.grapevine.llm.worker.ModelCall;
-import io.grapevine.rest.JsonBody;
+import io.grapevine.rest.binding.JsonBody;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import java.io.IOException;

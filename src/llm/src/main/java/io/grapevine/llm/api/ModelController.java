@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.job.data.Digest;
 import io.grapevine.llm.worker.Model;
-import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.access.Requires;
 import io.grapevine.rest.access.Right;
+import io.grapevine.rest.binding.JsonBody;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import java.util.List;

@@ -11,7 +11,7 @@ import io.grapevine.llm.worker.InferenceHandler;
 import io.grapevine.llm.worker.Model;
 import io.grapevine.llm.worker.ModelNames;
 import io.grapevine.llm.worker.RecentModels;
-import io.grapevine.rest.JsonBody;
+import io.grapevine.rest.binding.JsonBody;
 import io.grapevine.rest.network.WorkTypeCustomizer;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;

@@ -28,8 +28,7 @@ import tools.jackson.databind.exc.JsonNodeException;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * A compiled JSON Schema (draft 2020-12) of payloads or requests. No document is ever fetched for a
- * reference.
+ * A compiled JSON Schema (draft 2020-12) of payloads. No document is ever fetched for a reference.
  */
 public final class JsonSchema {
   /** The maximum number of errors that one check reports. */

@@ -22,8 +22,8 @@ import jakarta.validation.constraints.Min;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.io.ByteArrayResource;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
@@ -65,16 +65,24 @@ public final class BatchController {
     this.pages = pages;
   }
 
-  @PostMapping(
-      path = PATH,
-      consumes = {ListTypes.ITEMS, MediaType.APPLICATION_JSON_VALUE})
+  @PostMapping(path = PATH, consumes = MediaType.APPLICATION_JSON_VALUE)
   @Requires(Right.SUBMIT)
-  ResponseEntity<SubmissionView<BatchView>> submit(
-      @RequestBody(required = false) byte @Nullable [] body,
+  ResponseEntity<SubmissionView<BatchView>> submitDocument(
+      @RequestBody BatchItems batch,
       SubmissionParameters parameters,
       @RequestHeader("Prefer") @Nullable String prefer) {
-    JobRequest batch = reader.batch(parameters, body == null ? new byte[0] : body);
-    return submissions.submit(batch, prefer, PATH, views::batch, views::acceptedBatch);
+    return submit(batch.type(), batch.content(), parameters, prefer, PATH);
+  }
+
+  /** Submits a batch whose body is nothing but payloads, one on each line. */
+  @PostMapping(path = PATH, consumes = ListTypes.ITEMS)
+  @Requires(Right.SUBMIT)
+  ResponseEntity<SubmissionView<BatchView>> submitLines(
+      @RequestBody(required = false) @Nullable ByteArrayResource lines,
+      SubmissionParameters parameters,
+      @RequestHeader("Prefer") @Nullable String prefer) {
+    Content items = BatchItems.ofLines(lines == null ? new byte[0] : lines.getByteArray());
+    return submit(null, items, parameters, prefer, PATH);
   }
 
   /** Submits a batch of any size, whose items may be files. */
@@ -85,25 +93,23 @@ public final class BatchController {
       SubmissionArguments.SpooledBody list,
       @RequestHeader("Prefer") @Nullable String prefer)
       throws IOException {
-    JobRequest batch =
-        reader.fromQuery(parameters, null, Content.of(ListTypes.CHILDREN, list.bytes(), () -> {}));
-    return submissions.submit(batch, prefer, PATH, views::batch, views::acceptedBatch);
+    return submit(
+        null, Content.of(ListTypes.CHILDREN, list.bytes(), () -> {}), parameters, prefer, PATH);
   }
 
   /**
-   * Submits a batch of a {@link BatchKind}, with the options in the query of the request.
+   * Submits a batch, also one of a {@link BatchKind}, with the options in the query of the request.
    *
+   * @param type absent if the query has to name it
    * @param path the collection of this kind of batch
-   * @param parser converts the body into the payload, or throws a {@link ProblemException}
    */
   public ResponseEntity<SubmissionView<BatchView>> submit(
-      byte[] body,
+      @Nullable WorkType type,
+      Content items,
       SubmissionParameters parameters,
       @Nullable String prefer,
-      String path,
-      WorkType type,
-      Function<byte[], Content> parser) {
-    JobRequest batch = reader.batch(parameters, body, type, parser);
+      String path) {
+    JobRequest batch = reader.fromQuery(parameters, type, items);
     return submissions.submit(batch, prefer, path, views::batch, views::acceptedBatch);
   }
 

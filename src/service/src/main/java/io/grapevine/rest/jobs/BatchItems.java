@@ -7,24 +7,31 @@ import io.grapevine.coordination.PayloadError;
 import io.grapevine.job.CommonMembers;
 import io.grapevine.job.Content;
 import io.grapevine.job.ListTypes;
+import io.grapevine.job.WorkType;
 import io.grapevine.job.data.JsonText;
-import io.grapevine.rest.JsonBody;
+import io.grapevine.rest.binding.JsonBody;
+import io.grapevine.rest.binding.RawJson;
+import io.grapevine.rest.binding.RequestBinder;
+import io.grapevine.rest.binding.RequestRecord;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.rest.problem.ValidationErrors;
+import jakarta.validation.constraints.NotNull;
 import java.io.ByteArrayOutputStream;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.databind.JsonNode;
 
 /**
- * The items of a batch.
+ * The items of a batch, as a JSON document.
  *
- * @param type of the items, if the body names it
- * @param content one item per line
+ * @param type of the items; absent if the query names it
+ * @param common an object with the members that all items share
  */
-record BatchItems(@Nullable String type, Content content) {
+record BatchItems(
+    @Nullable WorkType type,
+    @Nullable RawJson common,
+    @NotNull(message = "is required: a list of payloads") List<RawJson> items)
+    implements RequestRecord {
   /** The maximum number of items in one request. */
   private static final int MAX_COUNT = 100_000;
 
@@ -33,39 +40,47 @@ record BatchItems(@Nullable String type, Content content) {
    *
    * @throws ProblemException if an item is wrong; names the first such item
    */
-  static BatchItems ofLines(byte[] body) {
-    String text = JsonBody.text(body);
-    Writer lines = new Writer(body.length, null);
-    for (int start = 0, end; start < text.length(); start = end + 1) {
-      end = text.indexOf('\n', start);
-      end = end < 0 ? text.length() : end;
-      lines.add(text.substring(start, end));
+  static Content ofLines(byte[] body) {
+    try (var _ = RequestBinder.reserveFor(body.length)) {
+      String text = JsonBody.text(body);
+      Writer lines = new Writer(body.length, null);
+      for (int start = 0, end; start < text.length(); start = end + 1) {
+        end = text.indexOf('\n', start);
+        end = end < 0 ? text.length() : end;
+        lines.add(text.substring(start, end));
+      }
+      return lines.content();
     }
-    return new BatchItems(null, lines.content());
+  }
+
+  @Override
+  public void check(Errors errors) {
+    if (common != null && !common.text().startsWith("{")) {
+      errors.add("must be an object", "common");
+    }
+  }
+
+  @Override
+  public ProblemException refusal(List<PayloadError> errors) {
+    return ProblemException.of(
+        ProblemType.INVALID_BATCH,
+        "A batch has the members type, a string; common, an object; and items, an array. Options"
+            + " are in the query.",
+        ValidationErrors.shown("", errors));
   }
 
   /**
-   * Reads a body of the form {@code {"type":"echo","common":{…},"items":[…]}}.
+   * The payload of the batch, with one item per line.
    *
-   * @throws ProblemException if it has another form or an item is wrong
+   * @throws ProblemException if an item is wrong
    */
-  static BatchItems ofDocument(byte[] body) {
-    Map<String, String> members = JsonBody.members(body);
-    JsonNode type = JsonBody.VALUES.readTree(members.getOrDefault("type", "null"));
-    String common = members.get("common");
-    String items = members.getOrDefault("items", "");
-    if (!Set.of("type", "common", "items").containsAll(members.keySet())
-        || !(type.isString() || type.isNull())
-        || (common != null && !common.startsWith("{"))
-        || !items.startsWith("[")) {
-      throw ProblemException.of(
-          ProblemType.INVALID_BATCH,
-          "A batch has the members type, a string; common, an object; and items, an array."
-              + " Options are in the query.");
+  Content content() {
+    int size = items.stream().mapToInt(item -> item.text().length() + 1).sum();
+    try (var _ = RequestBinder.reserveFor(size + (common == null ? 0L : common.text().length()))) {
+      Writer lines = new Writer(size, common == null ? null : common.text());
+      items.forEach(item -> lines.add(item.text()));
+      return lines.content();
     }
-    Writer lines = new Writer(body.length, common);
-    JsonBody.forEachElement(items, lines::add);
-    return new BatchItems(type.isNull() ? null : type.asString(), lines.content());
   }
 
   /** Checks items one by one, and writes them as the payload of a batch. */

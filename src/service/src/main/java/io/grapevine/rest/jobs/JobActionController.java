@@ -147,7 +147,7 @@ final class JobActionController {
     Job retry =
         retry(
             dead,
-            reader.fromQuery(changes, dead.spec().type().name(), dead.spec().payload()).options(),
+            reader.fromQuery(changes, dead.spec().type(), dead.spec().payload()).options(),
             caller);
     return Submissions.created(views.accepted(retry));
   }

@@ -15,11 +15,15 @@ import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.Forwardable;
 import io.grapevine.rest.access.Requires;
 import io.grapevine.rest.access.Right;
+import io.grapevine.rest.binding.RequestRecord;
+import io.grapevine.rest.model.JobSubmission;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.model.SubmissionView;
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
+import jakarta.validation.constraints.NotNull;
+import jakarta.validation.constraints.Size;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Predicate;
@@ -82,12 +86,15 @@ final class JobController {
   @Requires(Right.SUBMIT)
   @ResponseStatus(HttpStatus.ACCEPTED)
   Bulk submitAll(
-      @RequestBody(required = false) byte @Nullable [] body,
+      @RequestBody JobList body,
       @RequestHeader("Idempotency-Key") @Nullable String key,
       ApiClient client) {
+    String idempotencyKey = Parameters.idempotencyKey(key);
     List<JobRequest> jobs =
-        reader.jobs(
-            body == null ? new byte[0] : body, client.name(), Parameters.idempotencyKey(key));
+        IntStream.range(0, body.jobs().size())
+            .mapToObj(
+                i -> reader.jobAt("/jobs/" + i, body.jobs().get(i), client.name(), idempotencyKey))
+            .toList();
     BulkSubmission.Accepted all = submissions.acceptAll(jobs);
     return new Bulk(
         IntStream.range(0, all.jobs().size())
@@ -97,6 +104,15 @@ final class JobController {
                         Bulk.Item.of(all.jobs().get(i)), all.duplicates().contains(i)))
             .toList());
   }
+
+  record JobList(
+      @NotNull(message = "is required: a list of jobs")
+          @Size(
+              min = 1,
+              max = BulkSubmission.MAX_JOBS,
+              message = "must be a list of {min} to {max} jobs")
+          List<JobSubmission> jobs)
+      implements RequestRecord {}
 
   /** The answer to a bulk submission. Whole jobs would cost more than storing them has. */
   record Bulk(List<SubmissionView<Item>> items) {

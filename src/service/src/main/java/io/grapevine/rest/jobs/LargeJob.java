@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.JsonText;
 import io.grapevine.limits.HeapBudget;
-import io.grapevine.rest.JsonBody;
+import io.grapevine.rest.binding.JsonBody;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import java.nio.charset.CharacterCodingException;

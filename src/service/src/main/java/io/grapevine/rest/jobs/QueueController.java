@@ -2,33 +2,31 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.PayloadError;
-import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Queues;
-import io.grapevine.job.JobOptions;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.data.Bytes;
-import io.grapevine.job.data.DurationText;
-import io.grapevine.rest.Contract;
-import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.Requires;
 import io.grapevine.rest.access.Right;
-import io.grapevine.rest.model.OptionsView;
+import io.grapevine.rest.binding.RequestRecord;
+import io.grapevine.rest.model.JobSubmission;
 import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
-import io.grapevine.rest.problem.ValidationError;
-import io.grapevine.work.runner.JsonSchema;
+import io.grapevine.rest.problem.ValidationErrors;
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
-import java.time.DateTimeException;
+import jakarta.validation.constraints.NotNull;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.hibernate.validator.constraints.Range;
+import org.hibernate.validator.constraints.time.DurationMax;
+import org.hibernate.validator.constraints.time.DurationMin;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.MediaType;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -38,9 +36,6 @@ import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
-import tools.jackson.core.JacksonException;
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Shows the queue of each work type, and lets administrators pause it, limit its rate, or set its
@@ -53,9 +48,8 @@ final class QueueController {
   private static final List<String> READ_ONLY =
       List.of("type", "waiting", "scheduled", "running", "dead", "oldestWaitingFor", "workers");
 
-  private final JsonSchema schema = Contract.schema("QueueChange");
   private final Queues queues;
-  private final PeerNames names;
+
   private final CoordinationService service;
 
   /**
@@ -76,8 +70,53 @@ final class QueueController {
       long reward,
       Queues.Defaults defaults) {}
 
-  QueueController(Queues queues, CoordinationService service, PeerNames names) {
-    this.names = names;
+  /**
+   * New rules for a queue. One that is absent stays as it is.
+   *
+   * @param rateLimit empty to remove the limit
+   */
+  @SuppressWarnings("NullableOptional") // As in a JSON merge patch, null differs from absent.
+  record QueueChange(
+      @Nullable Boolean paused,
+      @Nullable Optional<RateLimit> rateLimit,
+      @Range(max = 1_000_000, message = IN_RANGE) @Nullable Integer reward,
+      @Nullable QueueDefaults defaults)
+      implements RequestRecord {
+    @Override
+    public boolean ignores(String member) {
+      return READ_ONLY.contains(member);
+    }
+
+    @Override
+    public ProblemException refusal(List<PayloadError> errors) {
+      return ValidationErrors.invalid(ProblemType.INVALID_REQUEST, "", errors);
+    }
+  }
+
+  record RateLimit(
+      @NotNull(message = "is missing") @Range(min = 1, max = 1_000_000_000, message = IN_RANGE)
+          Integer jobs,
+      @NotNull(message = "is missing")
+          @DurationMin(millis = 100, message = PERIOD)
+          @DurationMax(days = 366, message = PERIOD)
+          Duration per)
+      implements RequestRecord {
+    private static final String PERIOD =
+        "must be a duration from 0.1 seconds to 366 days, such as 1m";
+  }
+
+  record QueueDefaults(
+      @DurationMin(inclusive = false, message = ABOVE_ZERO) @Nullable Duration attemptTimeout,
+      @Min(value = 1, message = AT_LEAST_ONE) @Nullable Integer maxAttempts,
+      JobSubmission.@Nullable BackoffView backoff)
+      implements RequestRecord {
+    Queues.Defaults toDefaults() {
+      return new Queues.Defaults(
+          attemptTimeout, maxAttempts, backoff == null ? null : backoff.toPolicy());
+    }
+  }
+
+  QueueController(Queues queues, CoordinationService service) {
     this.queues = queues;
     this.service = service;
   }
@@ -101,79 +140,25 @@ final class QueueController {
 
   @PutMapping(path = "/{type}", consumes = MediaType.APPLICATION_JSON_VALUE)
   @Requires(Right.ADMIN)
-  QueueView change(@PathVariable WorkType type, @RequestBody byte[] body) {
-    ObjectNode change = read(body).remove(READ_ONLY);
-    boolean setsRate = change.has("rateLimit");
-    if (change.path("rateLimit").isNull()) {
-      change.remove("rateLimit");
-    }
-    if (change.path("defaults") instanceof ObjectNode members) {
-      members.removeNulls();
-    }
-    List<PayloadError> errors = schema.check(change);
-    if (!errors.isEmpty()) {
-      throw invalid(errors.getFirst().pointer(), errors.getFirst().detail());
-    }
-    Queues.Rate rate = change.has("rateLimit") ? rate(change.get("rateLimit")) : null;
-    if (change.has("defaults")) {
-      queues.setDefaults(type, defaults(change.get("defaults")));
+  QueueView change(@PathVariable WorkType type, @RequestBody QueueChange change) {
+    if (change.defaults() != null) {
+      queues.setDefaults(type, change.defaults().toDefaults());
     }
     // A pause begins first and ends last, so that no job slips through between the changes.
-    if (change.path("paused").booleanValue(false)) {
+    if (Objects.equals(change.paused(), true)) {
       queues.setPaused(type, true);
     }
-    if (setsRate) {
-      queues.setRateLimit(type, rate);
+    if (change.rateLimit() != null) {
+      queues.setRateLimit(
+          type, change.rateLimit().map(it -> new Queues.Rate(it.jobs(), it.per())).orElse(null));
     }
-    if (change.has("reward")) {
-      queues.setReward(type, change.get("reward").asLong());
+    if (change.reward() != null) {
+      queues.setReward(type, change.reward());
     }
-    if (!change.path("paused").booleanValue(true)) {
+    if (Objects.equals(change.paused(), false)) {
       queues.setPaused(type, false);
     }
     return view(type, queues.all().getOrDefault(type, Queues.State.EMPTY), workers());
-  }
-
-  private static ObjectNode read(byte[] body) {
-    try {
-      if (body.length < Bytes.MAX_PIECE
-          && JsonBody.VALUES.readTree(JsonBody.text(body)) instanceof ObjectNode change) {
-        return change;
-      }
-      throw JsonBody.malformed("The body is not a short JSON object", null);
-    } catch (JacksonException malformed) {
-      throw JsonBody.malformed(malformed);
-    }
-  }
-
-  private Queues.Defaults defaults(JsonNode members) {
-    List<PayloadError> errors = new ArrayList<>();
-    JobOptions options =
-        JsonBody.VALUES
-            .readerFor(OptionsView.class)
-            .<OptionsView>readValue(members)
-            .read(names, errors);
-    if (!errors.isEmpty()) {
-      throw invalid("/defaults" + errors.getFirst().pointer(), errors.getFirst().detail());
-    }
-    return new Queues.Defaults(options.attemptTimeout(), options.maxAttempts(), options.backoff());
-  }
-
-  private static Queues.Rate rate(JsonNode limit) {
-    try {
-      return new Queues.Rate(
-          limit.get("jobs").asInt(), DurationText.parse(limit.get("per").asString()));
-    } catch (DateTimeException | IllegalArgumentException wrong) {
-      throw invalid(
-          "/rateLimit/per", "must be a duration from 0.1 seconds to 366 days, such as 1m");
-    }
-  }
-
-  private static ProblemException invalid(String pointer, String detail) {
-    return ProblemException.of(
-        ProblemType.INVALID_REQUEST,
-        pointer + " " + detail + ".",
-        List.of(ValidationError.at(pointer, detail)));
   }
 
   private Map<WorkType, Long> workers() {

@@ -1,12 +1,11 @@
 package io.grapevine.rest.jobs;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.Cron;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.ScheduleService;
 import io.grapevine.coordination.Submission;
@@ -14,11 +13,12 @@ import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.job.Job;
 import io.grapevine.job.data.WellFormedText;
 import io.grapevine.rest.ApiClient;
-import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.access.Requires;
 import io.grapevine.rest.access.Right;
+import io.grapevine.rest.binding.RequestRecord;
+import io.grapevine.rest.model.JobSubmission;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.model.ScheduleView;
@@ -27,11 +27,9 @@ import io.grapevine.rest.problem.ProblemType;
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
 import java.lang.reflect.RecordComponent;
-import java.time.DateTimeException;
 import java.time.ZoneId;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -50,7 +48,6 @@ import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
-import tools.jackson.core.JsonPointer;
 
 /**
  * Schedules: put, look up, list, run, delete. Each client has its own names, and an administrator
@@ -79,6 +76,39 @@ final class ScheduleController {
   private final WorkCatalog catalog;
   private final JobViews views;
 
+  /** A schedule to store. With {@code paused} alone, it pauses or resumes the stored one. */
+  record ScheduleSubmission(
+      @Nullable String cron,
+      @Nullable ZoneId zone,
+      @Nullable JobSubmission job,
+      @Nullable Boolean paused)
+      implements RequestRecord {
+    @Override
+    public boolean ignores(String member) {
+      return MEMBERS.contains(member);
+    }
+
+    @Override
+    public void check(Errors errors) {
+      if (cron == null && zone == null && job == null && (paused != null || errors.has("paused"))) {
+        return;
+      }
+      try {
+        var _ = toCron();
+      } catch (IllegalArgumentException malformed) {
+        errors.add(
+            "must be a cron expression such as 0 3 * * *, but " + malformed.getMessage(), "cron");
+      }
+      if (job == null) {
+        errors.add("must be an object, as for the submission of a job", "job");
+      }
+    }
+
+    Cron toCron() {
+      return new Cron(requireNonNullElse(cron, ""), requireNonNullElse(zone, ZoneId.of("UTC")));
+    }
+  }
+
   ScheduleController(
       ScheduleService schedules,
       SubmissionReader reader,
@@ -96,42 +126,24 @@ final class ScheduleController {
   @Requires(Right.SUBMIT)
   ResponseEntity<ScheduleView> put(
       @PathVariable String name,
-      @RequestBody byte[] body,
+      @RequestBody ScheduleSubmission body,
       @RequestParam @Nullable String submitter,
       Caller caller,
       ApiClient client) {
     if (!Schedule.isName(name)) {
       throw Parameters.wrong("name", "must be 1 to 63 letters, digits or characters of ._-");
     }
-    Map<String, String> members = JsonBody.members(body);
-    for (String member : members.keySet()) {
-      if (!MEMBERS.contains(member)) {
-        throw invalid(
-            member, "is not a member of a schedule; those are cron, zone, job and paused");
-      }
-    }
-    Boolean isPaused =
-        switch (members.getOrDefault("paused", "null")) {
-          case "true" -> true;
-          case "false" -> false;
-          case "null" -> null;
-          default -> throw invalid("paused", "must be true or false");
-        };
+
     String owner = owner(submitter, caller, client);
-    if (isPaused != null && members.size() == 1) {
-      schedules.setPaused(schedule(name, owner), isPaused);
+    if (body.job() == null) {
+      schedules.setPaused(schedule(name, owner), requireNonNull(body.paused()));
       return ResponseEntity.ok(view(schedule(name, owner)));
     }
     Schedule.Origin origin =
         owner.equals(client.name()) ? originOfCaller() : schedule(name, owner).origin();
-    Cron cron = cron(members);
-    if (!members.getOrDefault("job", "").startsWith("{")) {
-      throw invalid("job", "must be an object, as for the submission of a job");
-    }
-    byte[] json = members.getOrDefault("job", "").getBytes(UTF_8);
-    JobRequest job = reader.jobAt("/job", json, owner, null);
+    JobRequest job = reader.jobAt("/job", body.job(), owner, null);
     submissions.checkPolicies(job);
-    return switch (schedules.put(name, cron, job, origin, isPaused)) {
+    return switch (schedules.put(name, body.toCron(), job, origin, body.paused())) {
       case ScheduleService.Stored(Schedule schedule, boolean isNew) ->
           ResponseEntity.status(isNew ? HttpStatus.CREATED : HttpStatus.OK).body(view(schedule));
 
@@ -163,35 +175,6 @@ final class ScheduleController {
               .orElse("The schedule's last job is unfinished. Wait for it, or cancel it."));
     }
     return Submissions.created(views.accepted(job.get()));
-  }
-
-  private static Cron cron(Map<String, String> members) {
-    ZoneId zone;
-    try {
-      zone = ZoneId.of(requireNonNullElse(text(members, "zone"), "UTC"));
-    } catch (DateTimeException unknown) {
-      throw invalid("zone", "must be the name of a time zone, such as Europe/Berlin");
-    }
-    try {
-      return new Cron(requireNonNullElse(text(members, "cron"), ""), zone);
-    } catch (IllegalArgumentException malformed) {
-      throw invalid(
-          "cron", "must be a cron expression such as 0 3 * * *, but " + malformed.getMessage());
-    }
-  }
-
-  /** Reads a string member. Returns null if it is absent or null. */
-  private static @Nullable String text(Map<String, String> members, String name) {
-    String json = members.getOrDefault(name, "null");
-    if (!json.startsWith("\"") && !json.equals("null")) {
-      throw invalid(name, "must be a string");
-    }
-    return JsonBody.VALUES.readValue(json, String.class);
-  }
-
-  private static ProblemException invalid(String member, String detail) {
-    String pointer = JsonPointer.empty().appendProperty(member).toString();
-    return ValidationErrors.invalidJob("", List.of(new PayloadError(pointer, detail)));
   }
 
   @GetMapping("/{name}")

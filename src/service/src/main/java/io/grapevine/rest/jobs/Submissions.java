@@ -19,6 +19,7 @@ import io.grapevine.rest.model.SubmissionView;
 import io.grapevine.rest.problem.Links;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.rest.problem.ValidationErrors;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;

@@ -1,5 +1,6 @@
 package io.grapevine.rest.model;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.PeerNames;
@@ -44,7 +45,7 @@ public record JobView(
     @Nullable String submitter,
     @Nullable String worker,
     @Nullable String workerName,
-    @JsonUnwrapped OptionsView options,
+    @JsonUnwrapped @JsonIgnoreProperties({"type", "payload"}) JobSubmission options,
     @Nullable String queuedFor,
     @Nullable String waitsFor,
     boolean retrying,
@@ -64,9 +65,9 @@ public record JobView(
     boolean outcomeOnly) {
 
   /** Names of all members but the options. */
-  public static final Set<String> MEMBERS =
+  static final Set<String> MEMBERS =
       Arrays.stream(JobView.class.getRecordComponents())
-          .filter(member -> member.getType() != OptionsView.class)
+          .filter(member -> member.getType() != JobSubmission.class)
           .map(RecordComponent::getName)
           .collect(Collectors.toUnmodifiableSet());
 
@@ -130,7 +131,7 @@ public record JobView(
         spec.client(),
         Views.text(job.worker()),
         Views.name(names, job.worker()),
-        OptionsView.of(spec.options()),
+        JobSubmission.of(spec.type(), null, spec.options()),
         Views.text(waited(job)),
         job.openAttempt().flatMap(it -> WaitText.of(it, names)).orElse(now.waitsFor()),
         job.isRetrying(),
@@ -166,7 +167,7 @@ public record JobView(
         null,
         Views.text(outcome.worker()),
         Views.name(names, outcome.worker()),
-        OptionsView.UNKNOWN,
+        JobSubmission.of(outcome.type(), null, null),
         null,
         null,
         false,

@@ -3,6 +3,7 @@ package io.grapevine.rest.model;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.Receipt;
+import io.grapevine.rest.binding.RawJson;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,10 +1,10 @@
 package io.grapevine.rest.model;
 
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.rest.binding.RawJson;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +18,7 @@ public record ScheduleView(
     String name,
     @Nullable String cron,
     @Nullable String zone,
-    @Nullable Template job,
+    @Nullable JobSubmission job,
     String submitter,
     boolean paused,
     @Nullable String stopped,
@@ -29,13 +29,9 @@ public record ScheduleView(
     @Nullable Instant lastSkippedAt,
     @Nullable String lastSkipReason) {
 
-  /** The job that each tick submits. */
-  public record Template(
-      String type, @Nullable RawJson payload, @JsonUnwrapped OptionsView options) {
-    static Template of(JobSpec job, WorkCatalog catalog) {
-      byte[] payload = catalog.withoutSecrets(job.type(), job.payload()).bytes().array();
-      return new Template(job.type().name(), RawJson.of(payload), OptionsView.of(job.options()));
-    }
+  private static JobSubmission template(JobSpec job, WorkCatalog catalog) {
+    byte[] payload = catalog.withoutSecrets(job.type(), job.payload()).bytes().array();
+    return JobSubmission.of(job.type(), RawJson.of(payload), job.options());
   }
 
   /**
@@ -50,7 +46,7 @@ public record ScheduleView(
         schedule.id().name(),
         sound == null ? null : sound.cron().expression(),
         sound == null ? null : sound.cron().zone().getId(),
-        sound == null ? null : Template.of(sound.job(), catalog),
+        sound == null ? null : template(sound.job(), catalog),
         schedule.id().client(),
         schedule.isPaused(),
         stopped,

@@ -7,9 +7,11 @@ import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.libp2p.fuzz.Claims;
 import io.grapevine.libp2p.fuzz.DecoderFuzz;
 import io.grapevine.libp2p.fuzz.FuzzTarget;
+import io.grapevine.rest.binding.RequestBinder;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.JobSamples;
+import jakarta.validation.Validation;
 import java.io.IOException;
 import java.util.List;
 
@@ -19,7 +21,9 @@ public final class BodyFuzz {
   private static final int ALLOWANCE_BYTES = 2048 * 1536;
 
   private static final FakeCoordinationService service = new FakeCoordinationService();
-  private static final SubmissionReader READER = new SubmissionReader(service.names());
+  private static final RequestBinder BINDER =
+      new RequestBinder(Validation.buildDefaultValidatorFactory().getValidator());
+  private static final SubmissionReader READER = new SubmissionReader(BINDER, service.names());
 
   private BodyFuzz() {}
 
@@ -41,11 +45,11 @@ public final class BodyFuzz {
   }
 
   private static void lines(byte[] input) {
-    checkItems(BatchItems.ofLines(input).content());
+    checkItems(BatchItems.ofLines(input));
   }
 
   private static void document(byte[] input) {
-    checkItems(BatchItems.ofDocument(input).content());
+    checkItems(BINDER.bind(input, BatchItems.class).content());
   }
 
   private static void checkItems(Content items) {

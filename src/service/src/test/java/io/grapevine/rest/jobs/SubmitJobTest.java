@@ -14,6 +14,7 @@ import io.grapevine.job.Labels;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.JsonText;
 import io.grapevine.rest.RestTest;
+import io.grapevine.rest.problem.ValidationErrors;
 import io.grapevine.testing.JobStories;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;

@@ -1,10 +1,7 @@
-package io.grapevine.rest.jobs;
+package io.grapevine.rest.problem;
 
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.job.data.WellFormedText;
-import io.grapevine.rest.problem.ProblemException;
-import io.grapevine.rest.problem.ProblemType;
-import io.grapevine.rest.problem.ValidationError;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -16,7 +13,7 @@ import java.util.stream.Collectors;
  */
 public final class ValidationErrors {
   /** The maximum number of errors in one response. */
-  static final int MAX_COUNT = 20;
+  public static final int MAX_COUNT = 20;
 
   private static final int MAX_TEXT_LENGTH = 300;
   private static final Pattern INDEX = Pattern.compile("/([0-9]{1,9})");
@@ -29,6 +26,12 @@ public final class ValidationErrors {
    * @param prefix pointer to the value in which the errors are; empty for the whole job
    */
   public static ProblemException invalidJob(String prefix, List<PayloadError> errors) {
+    return invalid(ProblemType.INVALID_JOB, prefix, errors);
+  }
+
+  /** Like {@link #invalidJob}, for any other body. */
+  public static ProblemException invalid(
+      ProblemType type, String prefix, List<PayloadError> errors) {
     List<ValidationError> shown = shown(prefix, errors);
     String detail =
         shown.stream()
@@ -39,7 +42,7 @@ public final class ValidationErrors {
                         + " "
                         + error.detail())
             .collect(Collectors.joining("; ", "", shown.size() > 3 ? "; and more." : "."));
-    return ProblemException.of(ProblemType.INVALID_JOB, detail, shown);
+    return ProblemException.of(type, detail, shown);
   }
 
   /**
@@ -47,7 +50,7 @@ public final class ValidationErrors {
    *
    * @param errors whose pointers begin with the index of an item
    */
-  static ProblemException invalidItems(List<PayloadError> errors) {
+  public static ProblemException invalidItems(List<PayloadError> errors) {
     List<ValidationError> shown = shown("/items", errors);
     Matcher index = INDEX.matcher(errors.getFirst().pointer());
     int item = index.lookingAt() ? Integer.parseInt(index.group(1)) + 1 : 1;
@@ -58,7 +61,8 @@ public final class ValidationErrors {
         shown);
   }
 
-  private static List<ValidationError> shown(String prefix, List<PayloadError> errors) {
+  /** The errors as a response lists them, with a prefix before each pointer. */
+  public static List<ValidationError> shown(String prefix, List<PayloadError> errors) {
     return errors.stream()
         .limit(MAX_COUNT)
         .map(

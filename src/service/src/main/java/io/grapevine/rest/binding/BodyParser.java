@@ -1,0 +1,114 @@
+package io.grapevine.rest.binding;
+
+import io.grapevine.coordination.PayloadError;
+import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.rest.problem.ValidationErrors;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonPointer;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.util.JsonParserDelegate;
+
+/**
+ * The parser of one body, which also collects its errors. It limits the tokens that are bound, and
+ * refuses a member that comes twice. Neither applies inside a value that is skipped, such as a
+ * payload.
+ */
+final class BodyParser extends JsonParserDelegate implements RequestRecord.Errors {
+  /** A thousand jobs with all options at their limits have fewer tokens. */
+  static final int MAX_TOKENS = 500_000;
+
+  private final String text;
+  private final Map<String, PayloadError> errors = new LinkedHashMap<>();
+
+  /** The names that the object at each depth has had so far. */
+  private final Map<Integer, Set<String>> names = new HashMap<>();
+
+  private int tokens;
+
+  BodyParser(JsonParser parser, String text) {
+    super(parser);
+    this.text = text;
+  }
+
+  @Override
+  public @Nullable JsonToken nextToken() {
+    if (++tokens > MAX_TOKENS) {
+      throw ProblemException.of(
+          ProblemType.CONTENT_TOO_LARGE, "The body has too many values. Send it in several parts.");
+    }
+    JsonToken token = super.nextToken();
+    if (token == JsonToken.START_OBJECT) {
+      names.put(streamReadContext().getNestingDepth(), new LinkedHashSet<>());
+    } else if (token == JsonToken.PROPERTY_NAME && !names().add(currentName())) {
+      throw JsonBody.malformed(
+          "The object has a member twice",
+          currentTokenLocation(),
+          streamReadContext().getParent().pathAsPointer());
+    }
+    return token;
+  }
+
+  @Override
+  public @Nullable String nextName() {
+    return nextToken() == JsonToken.PROPERTY_NAME ? currentName() : null;
+  }
+
+  @Override
+  public @Nullable String nextStringValue() {
+    return nextToken() == JsonToken.VALUE_STRING ? getString() : null;
+  }
+
+  /** The names in the current object. The set grows until that object ends. */
+  Set<String> names() {
+    return names.getOrDefault(streamReadContext().getNestingDepth(), Set.of());
+  }
+
+  /** Skips the current value, and returns it as it was sent. */
+  String skipValue() {
+    int start = (int) currentTokenLocation().getCharOffset();
+    skipChildren();
+    finishToken();
+    return text.substring(start, (int) currentLocation().getCharOffset());
+  }
+
+  /** The path begins at the value that has just been read. */
+  @Override
+  public void add(String detail, Object... path) {
+    if (!hasEnoughErrors()) {
+      JsonPointer place = streamReadContext().pathAsPointer();
+      for (Object step : path) {
+        place = place.appendProperty(step.toString());
+      }
+      errors.putIfAbsent(place.toString(), new PayloadError(place.toString(), detail));
+    }
+  }
+
+  @Override
+  public boolean has(String member) {
+    return !errors.isEmpty()
+        && errors.containsKey(
+            streamReadContext().pathAsPointer().appendProperty(member).toString());
+  }
+
+  @Override
+  public ProblemException malformed(String sentence) {
+    return JsonBody.malformed(sentence, null, streamReadContext().pathAsPointer());
+  }
+
+  /** Whether the response is full, so that checking further values would be wasted. */
+  boolean hasEnoughErrors() {
+    return errors.size() >= ValidationErrors.MAX_COUNT;
+  }
+
+  List<PayloadError> errors() {
+    return List.copyOf(errors.values());
+  }
+}

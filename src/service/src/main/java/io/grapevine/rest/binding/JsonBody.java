@@ -1,0 +1,102 @@
+package io.grapevine.rest.binding;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grapevine.coordination.PayloadError;
+import io.grapevine.job.data.JsonText;
+import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.rest.problem.ValidationErrors;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonPointer;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.core.TokenStreamLocation;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Checks the JSON that clients send, and words its syntax errors. */
+public final class JsonBody {
+  /** Parses single values, and rejects duplicate keys. */
+  public static final JsonMapper VALUES =
+      JsonMapper.builder(
+              JsonFactory.builder()
+                  .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+                  .streamReadConstraints(depth(JsonText.MAX_DEPTH))
+                  .build())
+          .build();
+
+  /** Parts of Jackson's messages that only help Java programmers: the source, and settings. */
+  private static final Pattern FOR_JAVA =
+      Pattern.compile(
+          " \\([^()]*\\[Source: .*]\\)|, from `[^`]*`"
+              + "|: enable `[^`]*` to allow| \\(consider enabling `.*"
+              + "| \\(not recognized as one since Feature '[^']*' not enabled for parser\\)");
+
+  private JsonBody() {}
+
+  static StreamReadConstraints depth(int most) {
+    return StreamReadConstraints.builder().maxNestingDepth(most).build();
+  }
+
+  /**
+   * Decodes a body, without the byte order mark with which Windows programs begin files.
+   *
+   * @throws ProblemException if it is not UTF-8
+   */
+  public static String text(byte[] body) {
+    try {
+      String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(body)).toString();
+      return text.startsWith("\uFEFF") ? text.substring(1) : text;
+    } catch (CharacterCodingException notText) {
+      throw malformed("The body is not UTF-8", null);
+    }
+  }
+
+  /** Returns why the text is not exactly one valid JSON value, or null if it is valid. */
+  public static @Nullable String objection(String value) {
+    try (JsonParser parser = VALUES.createParser(value)) {
+      JsonToken first = parser.nextToken();
+      parser.skipChildren();
+      return first == null || parser.nextToken() != null ? "is not one JSON value" : null;
+    } catch (JacksonException notJson) {
+      return "is not one JSON value: " + describe(notJson);
+    }
+  }
+
+  /** The problem of a body that is not JSON. */
+  public static ProblemException malformed(JacksonException notJson) {
+    return malformed(describe(notJson), notJson.getLocation());
+  }
+
+  public static ProblemException malformed(String what, @Nullable TokenStreamLocation where) {
+    return malformed(what, where, JsonPointer.empty());
+  }
+
+  /** Also points to the part of the body, such as one job of a list. */
+  static ProblemException malformed(
+      String what, @Nullable TokenStreamLocation where, JsonPointer part) {
+    String place =
+        where == null
+            ? ""
+            : " (line %s, column %s)".formatted(where.getLineNr(), where.getColumnNr());
+    return ProblemException.of(
+        ProblemType.MALFORMED_JSON,
+        what + place + ".",
+        part.matches()
+            ? List.of()
+            : ValidationErrors.shown(
+                part.toString(), List.of(new PayloadError("", "is malformed"))));
+  }
+
+  private static String describe(JacksonException notJson) {
+    return FOR_JAVA.matcher(String.valueOf(notJson.getOriginalMessage())).replaceAll("");
+  }
+}
