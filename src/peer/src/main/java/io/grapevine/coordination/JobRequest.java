@@ -1,24 +1,22 @@
 package io.grapevine.coordination;
 
-import static java.util.Objects.requireNonNullElse;
-
-import io.grapevine.job.Client;
+import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Digest;
-import io.grapevine.job.selection.Requirement;
 import io.grapevine.libp2p.peer.PeerId;
-import java.io.ByteArrayOutputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.cfg.JsonNodeFeature;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.ser.std.ToStringSerializer;
 
 /**
  * A client's request for a job.
@@ -39,6 +37,25 @@ public record JobRequest(
   /** Stands for the payload of a job with {@code payloadFrom} until that result exists. */
   public static final Content PENDING_PAYLOAD =
       Content.of("application/vnd.grapevine.pending", new byte[0]);
+
+  /**
+   * Writes the components of records in the order of their names, and leaves out those that are
+   * null.
+   */
+  private static final JsonMapper CANONICAL =
+      JsonMapper.builder()
+          .addModule(new SimpleModule().addSerializer(PeerId.class, ToStringSerializer.instance))
+          .changeDefaultVisibility(
+              seen ->
+                  seen.withFieldVisibility(Visibility.ANY)
+                      .withGetterVisibility(Visibility.NONE)
+                      .withIsGetterVisibility(Visibility.NONE))
+          .changeDefaultPropertyInclusion(
+              usual -> usual.withValueInclusion(JsonInclude.Include.NON_NULL))
+          .enable(JsonNodeFeature.WRITE_PROPERTIES_SORTED)
+          .build();
+
+  private static final JsonNode DEFAULT_OPTIONS = CANONICAL.valueToTree(JobOptions.DEFAULTS);
 
   /** A request without defaults of its own. */
   public JobRequest(
@@ -82,60 +99,14 @@ public record JobRequest(
 
   /**
    * Hashes everything that the client has specified, to distinguish a repeated request from a
-   * different request that reuses the key.
+   * different request that reuses the key. Options count by their names, and only if they differ
+   * from their defaults, so a release that adds one keeps the stored fingerprints valid.
    */
   public Digest fingerprint() {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    try (DataOutputStream out = new DataOutputStream(bytes)) {
-      out.writeUTF(type.name());
-      out.writeUTF(payload.mediaType());
-      out.write(payload.digest().toBytes());
-      out.writeUTF(String.valueOf(options.timeout()));
-      out.writeUTF(String.valueOf(options.maxAttempts()));
-      out.writeUTF(options.delivery().name());
-      out.writeInt(options.labels().size());
-      for (Map.Entry<String, String> label : options.labels().entrySet()) {
-        out.writeUTF(label.getKey());
-        out.writeUTF(label.getValue());
-      }
-      write(options.requirements().hard(), out);
-      write(options.requirements().soft(), out);
-      out.writeUTF(String.valueOf(options.policy()));
-      out.writeUTF(options.priority().name());
-      out.writeUTF(String.valueOf(options.attemptTimeout()));
-      out.writeUTF(requireNonNullElse(options.callback(), ""));
-      for (Object option :
-          Arrays.asList(
-              options.runAt(),
-              options.delay(),
-              options.backoff(),
-              options.concurrency(),
-              options.after(),
-              options.afterAny(),
-              options.uniqueKey(),
-              options.payloadFrom(),
-              options.preferredWorker())) {
-        out.writeUTF(String.valueOf(option));
-      }
-      for (PeerId worker : options.workers()) {
-        out.writeUTF(worker.toString());
-      }
-      for (Client reader : requireNonNullElse(options.readers(), List.<Client>of())) {
-        out.writeUTF("reader " + reader);
-      }
-    } catch (IOException impossible) {
-      throw new UncheckedIOException("memory does not fail to be written", impossible);
-    }
-    return Digest.of(bytes.toByteArray());
-  }
-
-  private static void write(List<Requirement> requirements, DataOutputStream out)
-      throws IOException {
-    out.writeInt(requirements.size());
-    for (Requirement requirement : requirements) {
-      out.writeUTF(requirement.attribute());
-      out.writeUTF(requirement.comparison().name());
-      out.writeUTF(requirement.value());
-    }
+    ObjectNode present = CANONICAL.valueToTree(options.toBuilder().trace(null).build());
+    present.properties().removeIf(it -> it.getValue().equals(DEFAULT_OPTIONS.get(it.getKey())));
+    return Digest.of(
+        CANONICAL.writeValueAsBytes(
+            List.of(type.name(), payload.mediaType(), payload.digest().hex(), present)));
   }
 }
