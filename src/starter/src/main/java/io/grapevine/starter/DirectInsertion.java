@@ -33,7 +33,7 @@ final class DirectInsertion extends JobTransactions {
   @Override
   Submission submitInTransaction(JobRequest request) {
     JobJournal.Key key = request.key().orElse(null);
-    Added earlier = request.key().flatMap(this::ofTransaction).orElse(null);
+    Added earlier = key == null ? null : ofTransaction(key).orElse(null);
     if (earlier != null && !Objects.equals(key, earlier.key())) {
       return new Submission.KeyConflict(earlier.entry().job());
     }
@@ -41,8 +41,11 @@ final class DirectInsertion extends JobTransactions {
       // The first one may have been rolled back to a savepoint.
       return new Submission.Repeated(insert(earlier.entry(), key));
     }
-    return peer.answerWithoutNewJob(request, this::isOfTransaction)
-        .orElseGet(() -> new Submission.Accepted(insert(peer.entry(peer.jobFor(request)), key)));
+    return peer.admission()
+        .admitInTransaction(
+            request,
+            this::isOfTransaction,
+            (entry, _) -> new Submission.Accepted(insert(entry, key)));
   }
 
   private Job insert(JobEvent.Submitted entry, JobJournal.@Nullable Key key) {

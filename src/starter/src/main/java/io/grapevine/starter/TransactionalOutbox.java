@@ -4,6 +4,7 @@ import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.loop.PeriodicTask;
+import io.grapevine.coordination.peer.Admission;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -27,6 +28,7 @@ import java.util.function.Supplier;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -122,20 +124,20 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
             advice -> {
               throw new IllegalStateException(advice);
             });
-    JobJournal.Key key = request.key().orElse(null);
-    Optional<Submission> answer =
-        request
-            .key()
-            .flatMap(this::recall)
-            .or(() -> peer.answerWithoutNewJob(request, this::isInTable));
-    if (answer.isPresent()) {
-      return answer.get();
-    }
-    JobEvent.Submitted entry = peer.entry(peer.jobFor(request));
+    Admission.Destination outbox = (entry, key) -> insert(request, entry, key);
+    return request
+        .key()
+        .flatMap(this::recall)
+        .orElseGet(() -> peer.admission().admitInTransaction(request, this::isInTable, outbox));
+  }
+
+  private Submission insert(
+      JobRequest request, JobEvent.Submitted entry, JobJournal.@Nullable Key key) {
     add(new Added(entry, key, () -> {}));
     table.insert(entry, key);
     // Another transaction with this key may have committed, and its row be gone, since the check.
-    Optional<Submission> earlier = peer.recall(request);
+    Optional<Submission> earlier =
+        key == null ? Optional.empty() : peer.admission().recall(key, request);
     if (earlier.isPresent()) {
       table.delete(List.of(entry.job()));
     }
@@ -151,7 +153,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
         .map(
             row ->
                 key.equals(row.key())
-                    ? new Submission.Repeated(Job.submitted(peer.entry(row.job())))
+                    ? new Submission.Repeated(Job.submitted(peer.admission().entry(row.job())))
                     : new Submission.KeyConflict(row.job().id()));
   }
 
@@ -191,7 +193,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
     JobId id = row.job().id();
     CompletableFuture<Void> done = new CompletableFuture<>();
     if (!overtakes(row.job()) && relaying.putIfAbsent(id, done) == null) {
-      JobEvent.Submitted entry = peer.entry(row.job());
+      JobEvent.Submitted entry = peer.admission().entry(row.job());
       var _ =
           journal
               .relay(entry, row.key())

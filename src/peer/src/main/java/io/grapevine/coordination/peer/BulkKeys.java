@@ -5,7 +5,6 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.job.data.Digest;
 import java.io.ByteArrayOutputStream;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
@@ -14,42 +13,21 @@ import java.util.stream.IntStream;
  * so a repetition finds each job, and any other call with that key is a conflict.
  */
 final class BulkKeys {
-  private final JobJournal.Key first;
-  private final int count;
+  private BulkKeys() {}
 
-  private BulkKeys(JobJournal.Key first, int count) {
-    this.first = first;
-    this.count = count;
-  }
-
-  /** The keys for a call; empty if its client has given none. */
-  static Optional<BulkKeys> of(List<JobRequest> requests) {
-    return requests
-        .getFirst()
-        .key()
-        .map(
-            key -> {
-              ByteArrayOutputStream all = new ByteArrayOutputStream();
-              requests.forEach(request -> all.writeBytes(request.fingerprint().toBytes()));
-              Digest fingerprint = Digest.of(all.toByteArray());
-              return new BulkKeys(new JobJournal.Key(key.value(), fingerprint), requests.size());
-            });
-  }
-
-  JobJournal.Key first() {
-    return first;
-  }
-
-  /** The keys of all jobs, in their order. */
-  List<JobJournal.Key> all() {
-    return IntStream.range(0, count)
+  /** The keys of all jobs in their order; empty if their client has given none. */
+  static List<JobJournal.Key> of(List<JobRequest> requests) {
+    String first = requests.getFirst().key().map(JobJournal.Key::value).orElse(null);
+    if (first == null) {
+      return List.of();
+    }
+    ByteArrayOutputStream all = new ByteArrayOutputStream();
+    requests.forEach(request -> all.writeBytes(request.fingerprint().toBytes()));
+    Digest fingerprint = Digest.of(all.toByteArray());
+    return IntStream.range(0, requests.size())
         .mapToObj(
-            index ->
-                index == 0
-                    ? first
-                    : new JobJournal.Key(
-                        "bulk " + first.fingerprint().hex() + " " + index + " " + first.value(),
-                        first.fingerprint()))
+            index -> index == 0 ? first : "bulk " + fingerprint.hex() + " " + index + " " + first)
+        .map(value -> new JobJournal.Key(value, fingerprint))
         .toList();
   }
 }

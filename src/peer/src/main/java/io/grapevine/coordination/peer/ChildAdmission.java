@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
  * they are accepted work.
  */
 record ChildAdmission(
-    PeerCoordination peer,
-    RequestAdmission admission,
+    Admission admission,
+    RequestRules rules,
+    WorkCatalog catalog,
     SchedulerDriver scheduler,
     ScheduleGuard rights,
     long maxTreeBytes)
@@ -40,18 +41,18 @@ record ChildAdmission(
               .formatted(child.type()));
     }
     JobRequest request = request(parent.spec(), child);
-    return (child.isLast() ? admission.checkOptions(request) : admission.check(request))
-        .map(RequestAdmission::describe)
+    return (child.isLast() ? rules.checkOptions(request) : rules.check(request))
+        .map(RequestRules::describe)
         .or(() -> rights.objectionToChild(request).map(it -> "is not allowed: " + it));
   }
 
   @Override
   public JobEvent.Submitted entry(JobSpec parent, Child child) {
-    JobSpec job = peer.jobFor(request(parent, child));
+    JobSpec job = admission.jobFor(request(parent, child));
     // A trace with a span for each item would be of no use.
     JobOptions options =
         job.options().toBuilder().trace(parent.isBatch() ? null : parent.options().trace()).build();
-    return peer.entry(
+    return admission.entry(
         new JobSpec(job.id(), job.type(), job.payload(), options, parent.id(), job.client()));
   }
 
@@ -76,11 +77,6 @@ record ChildAdmission(
           .preferredWorker(own.preferredWorker());
     }
     return new JobRequest(child.type(), child.payload(), options.build(), parent.client(), null);
-  }
-
-  @Override
-  public WorkCatalog catalog() {
-    return peer.catalog();
   }
 
   @Override

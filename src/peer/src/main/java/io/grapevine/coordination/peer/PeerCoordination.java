@@ -14,10 +14,7 @@ import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.PeerNames;
-import io.grapevine.coordination.Queues;
-import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.ScheduleGuard;
-import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
@@ -28,11 +25,9 @@ import io.grapevine.coordination.machine.Spool;
 import io.grapevine.coordination.monitoring.CoordinationSnapshot;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Version;
@@ -54,7 +49,6 @@ import io.grapevine.worker.WorkerEvent;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -68,9 +62,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -99,9 +90,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   private final Listeners listeners;
   private final EventLoop loop;
   private final SchedulerDriver scheduler;
-  private final RequestAdmission admission;
-  private final Quotas quotas;
-  private final JobIds ids;
+  private final Admission admission;
   private final LiveJobs live;
   private final WorkerDriver worker;
 
@@ -135,7 +124,6 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
             clock,
             listeners::invariantBroken);
 
-    this.ids = new JobIds(self, clock, components.random());
     this.scheduler =
         new SchedulerDriver(
             components,
@@ -145,10 +133,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
             listeners,
             loop);
     this.live = new LiveJobs(this, components.journal());
-    this.admission = new RequestAdmission(bounds, components.catalog(), clock.wall());
-    this.quotas =
-        new Quotas(
-            bounds.limits(), components.journal().queue(), components.journal()::room, clock);
+    this.admission = new Admission(components);
     this.worker = new WorkerDriver(components, listeners, loop);
     this.announcer = new Announcer(this::announcement, this::announce, clock.instant());
     this.shutdown = new GracefulShutdown(components, loop, scheduler, worker, watches);
@@ -209,138 +194,23 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   @Override
   public Submission submit(JobRequest request) {
-    boolean isLive = request.options().delivery() == Delivery.LIVE;
-    Submission answer =
-        admission
-            .check(request)
-            .or(() -> recall(request))
-            .or(() -> isLive ? Optional.empty() : overload())
-            .or(() -> refusal(request, _ -> false))
-            .or(() -> quotas.refusal(List.of(request)))
-            .or(() -> isLive ? components.journal().startLive(request.type()) : Optional.empty())
-            .orElseGet(() -> submitNew(jobFor(request), request.key().orElse(null)));
+    Submission answer = admission.admit(request, this::store);
     listeners.notifyEach(each -> each.requestAnswered(answer));
     return answer;
   }
 
   @Override
   public BulkSubmission submitAll(List<JobRequest> requests) {
-    BulkSubmission answer =
-        firstRefusal(requests, admission::check)
-            .or(() -> recall(requests))
-            .or(() -> overload().map(reason -> new BulkSubmission.Refused(0, reason)))
-            .or(() -> refusal(requests))
-            .or(() -> quotas.refusal(requests).map(reason -> new BulkSubmission.Refused(0, reason)))
-            .orElseGet(() -> submitNew(requests));
+    BulkSubmission answer = admission.admitAll(requests, scheduler::storeAll);
     if (answer instanceof BulkSubmission.Refused(var _, Submission reason)) {
       listeners.notifyEach(each -> each.requestAnswered(reason));
     }
     return answer;
   }
 
-  /** A store that is seconds behind gets no new jobs, so that the accepted ones can finish. */
-  private Optional<Submission> overload() {
-    return components.journal().isBehind()
-        ? Optional.of(SchedulerDriver.unavailable(StoreTrouble.SLOW))
-        : Optional.empty();
-  }
-
-  private Optional<BulkSubmission> refusal(List<JobRequest> requests) {
-    Set<JobId> checked = RequestAdmission.validPredecessors(components.journal(), requests);
-    return firstRefusal(requests, request -> refusal(request, checked::contains));
-  }
-
-  private static Optional<BulkSubmission> firstRefusal(
-      List<JobRequest> requests, Function<JobRequest, Optional<Submission>> check) {
-    for (int index = 0; index < requests.size(); index++) {
-      Optional<Submission> reason = check.apply(requests.get(index));
-      if (reason.isPresent()) {
-        return Optional.of(new BulkSubmission.Refused(index, reason.get()));
-      }
-    }
-    return Optional.empty();
-  }
-
-  private BulkSubmission submitNew(List<JobRequest> requests) {
-    List<JobEvent.Submitted> entries =
-        requests.stream().map(this::jobFor).map(this::entry).toList();
-    List<JobJournal.Key> keys = BulkKeys.of(requests).map(BulkKeys::all).orElse(List.of());
-    return scheduler
-        .storeAll(entries, keys)
-        .or(() -> recall(requests))
-        .orElseGet(
-            () -> new BulkSubmission.Refused(0, SchedulerDriver.unavailable(scheduler.trouble())));
-  }
-
-  /** The answer for a call whose idempotency key the store knows; empty if it is new. */
-  private Optional<BulkSubmission> recall(List<JobRequest> requests) {
-    BulkKeys keys = BulkKeys.of(requests).orElse(null);
-    Submission first = keys == null ? null : recall(keys.first(), requests.getFirst()).orElse(null);
-    if (keys == null || !(first instanceof Submission.Repeated(Job firstJob))) {
-      return Optional.ofNullable(first).map(reason -> new BulkSubmission.Refused(0, reason));
-    }
-    List<Job> jobs = new ArrayList<>();
-    for (JobJournal.Key key : keys.all()) {
-      // A day after the call, some of its jobs may be forgotten before the first one.
-      Submission next =
-          recall(key, requests.get(jobs.size())).orElse(new Submission.KeyConflict(firstJob.id()));
-      if (!(next instanceof Submission.Repeated(Job job))) {
-        return Optional.of(new BulkSubmission.Refused(0, next));
-      }
-      jobs.add(job);
-    }
-    Set<Integer> all = IntStream.range(0, jobs.size()).boxed().collect(Collectors.toSet());
-    return Optional.of(new BulkSubmission.Accepted(jobs, all));
-  }
-
-  /**
-   * Validates a request whose job is stored with a transaction of the application. It returns a
-   * refusal, or the existing job for the idempotency key, or empty if a new job should be created.
-   *
-   * @param isOnItsWay whether a predecessor is not in the store yet, but will be
-   */
-  public Optional<Submission> answerWithoutNewJob(JobRequest request, Predicate<JobId> isOnItsWay) {
-    return admission
-        .check(request)
-        .or(() -> recall(request))
-        .or(() -> refusal(request, isOnItsWay))
-        .or(() -> quotas.refusal(List.of(request)));
-  }
-
-  private Optional<Submission> refusal(JobRequest request, Predicate<JobId> isOnItsWay) {
-    if (request.options().labels().containsKey(Schedule.LABEL)
-        && request.options().retryOf() == null) {
-      return Optional.of(
-          new Submission.OutOfRange(
-              "labels/" + Schedule.LABEL,
-              "is reserved for the jobs of schedules; use another name"));
-    }
-    return admission
-        .checkPredecessors(components.journal(), request, isOnItsWay)
-        .or(() -> callbackRefusal(request));
-  }
-
-  /** The answer for a request whose idempotency key the store knows; empty if it is new. */
-  public Optional<Submission> recall(JobRequest request) {
-    return request.key().flatMap(key -> recall(key, request));
-  }
-
-  private Optional<Submission> recall(JobJournal.Key key, JobRequest request) {
-    return scheduler.recall(key, id -> admission.spec(request, id));
-  }
-
-  /** Creates the job for a valid request, with a new id. That stores nothing. */
-  public JobSpec jobFor(JobRequest request) {
-    JobOptions traced =
-        request.options().toBuilder().trace(components.tracing().current().orElse(null)).build();
-    Queues.Defaults defaults = components.journal().defaultsOf(request.type());
-    return admission.spec(
-        admission.withDefaults(request.withOptions(traced), defaults), ids.next());
-  }
-
-  /** The first entry of a job's history, as of now. */
-  public JobEvent.Submitted entry(JobSpec job) {
-    return new JobEvent.Submitted(job.id(), clock.instant(), job, components.network().self());
+  /** Admits the jobs that this peer does not store itself. Report those with {@link #stored}. */
+  public Admission admission() {
+    return admission;
   }
 
   /** Reports jobs that a transaction of the application has put into the store. */
@@ -348,19 +218,19 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     scheduler.enqueued(entries);
   }
 
-  private Submission submitNew(JobSpec job, JobJournal.@Nullable Key key) {
-    JobId id = job.id();
-    JobSpec spec = job;
+  private Submission store(JobEvent.Submitted admitted, JobJournal.@Nullable Key key) {
+    JobEvent.Submitted entry = admitted;
+    JobSpec spec = entry.spec();
     if (spec.payload().bytes().source() != null && !spec.isLive()) {
       // Store a large payload first, so that the write neither counts against the job's timeout nor
       // keeps a worker waiting.
       try {
-        spec = spec.withPayload(components.journal().keep(spec.payload()));
+        entry = admission.entry(spec.withPayload(components.journal().keep(spec.payload())));
       } catch (JournalException unwritable) {
         return SchedulerDriver.unavailable(unwritable.trouble());
       }
     }
-    JobEvent.Submitted entry = entry(spec);
+
     if (spec.needsPromotion()
         || spec.options().uniqueKey() != null
         || (isStopping && !spec.isLive())) {
@@ -369,7 +239,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     live.submitted(entry);
     Submission answer = scheduler.submit(entry, key);
     if (!(answer instanceof Submission.Accepted)) {
-      live.rejected(id);
+      live.rejected(spec.id());
     }
     return answer instanceof Submission.NotAccepting && !spec.isLive()
         ? scheduler.store(entry, key).join()
@@ -382,21 +252,6 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
    */
   public void acceptJobsWhileStopping() {
     scheduler.storeWhileStopping();
-  }
-
-  /** Why a schedule cannot have this job; empty if it can. */
-  Optional<Submission> refusalOfScheduled(JobRequest request) {
-    return admission.check(request).or(() -> callbackRefusal(request));
-  }
-
-  /** Creates the first history entry of a job that the function builds from a new id. */
-  JobEvent.Submitted entryOf(Function<JobId, JobSpec> job) {
-    return entry(job.apply(ids.next()));
-  }
-
-  private Optional<Submission> callbackRefusal(JobRequest request) {
-    return Optional.ofNullable(request.options().callback())
-        .flatMap(url -> components.callbacks().refusal(url, request.client()));
   }
 
   @Override
@@ -530,8 +385,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   /** The rules by which the store makes children at this peer. */
   public ChildPolicy childPolicy(ScheduleGuard rights) {
-    return new ChildAdmission(
-        this, admission, scheduler, rights, components.bounds().limits().client().bytes());
+    return admission.childPolicy(scheduler, rights);
   }
 
   @Override

@@ -49,7 +49,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
@@ -318,17 +317,8 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   }
 
   /** Why the journal accepts no entry now. */
-  StoreTrouble trouble() {
+  private StoreTrouble trouble() {
     return Objects.requireNonNullElse(journal.health().trouble(), StoreTrouble.UNAVAILABLE);
-  }
-
-  /** The answer for a key that was used before; empty if it is new. Waits for the journal. */
-  Optional<Submission> recall(JobJournal.Key key, Function<JobId, JobSpec> request) {
-    try {
-      return journal.recall(key, request);
-    } catch (JournalException unreadable) {
-      return Optional.of(unavailable(unreadable.trouble()));
-    }
   }
 
   /** Posts an event for the scheduler; false if the loop is stopped. For any thread. */

@@ -94,18 +94,20 @@ public final class Schedules implements ScheduleService, AutoCloseable {
   public PutResult put(
       String name, Cron cron, JobRequest job, Schedule.Origin origin, @Nullable Boolean isPaused) {
     Schedule.Id id = new Schedule.Id(name, job.client());
+    Admission admission = peer.admission();
     boolean isNew = store.find(id).isEmpty();
     Optional<Submission> refusal =
         refusal(job)
             .or(() -> isNew ? quota(job.client()) : Optional.empty())
-            .or(() -> peer.refusalOfScheduled(job));
+            .or(() -> admission.refusalOfScheduled(job));
     if (refusal.isPresent()) {
       return new Refused(refusal.get());
     }
     Map<String, String> labels = new HashMap<>(job.options().labels());
     labels.put(Schedule.LABEL, name);
     JobEvent.Submitted template =
-        peer.entry(peer.jobFor(job.withOptions(job.options().toBuilder().labels(labels).build())));
+        admission.entry(
+            admission.jobFor(job.withOptions(job.options().toBuilder().labels(labels).build())));
     store.put(id, origin, cron, template, wallClock.instant(), isPaused);
     task.wake();
     return new Stored(
@@ -155,15 +157,15 @@ public final class Schedules implements ScheduleService, AutoCloseable {
   private JobEvent.Submitted entry(Schedule schedule, Instant runAt) {
     JobSpec job = requireNonNull(schedule.definition()).job();
     JobOptions options = job.options().toBuilder().runAt(runAt).trace(null).build();
-    return peer.entryOf(
-        id -> new JobSpec(id, job.type(), job.payload(), options, null, job.client()));
+    Admission admission = peer.admission();
+    return admission.entry(
+        new JobSpec(admission.nextId(), job.type(), job.payload(), options, null, job.client()));
   }
 
   private static Optional<Submission> refusal(JobRequest job) {
     JobOptions options = job.options();
     Optional<String> timing =
-        RequestAdmission.schedulingOption(
-            options.toBuilder().concurrency(null).backoff(null).build());
+        RequestRules.schedulingOption(options.toBuilder().concurrency(null).backoff(null).build());
     if (timing.isPresent()) {
       return outOfRange(
           timing.get(), "must be left out, since the schedule decides when the job runs");

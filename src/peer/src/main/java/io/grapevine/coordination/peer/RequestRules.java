@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * Checks requests against the limits of this peer and the schemas of their work types, and makes
  * jobs of them. Runs on the threads of the requests, so that a large payload delays no other job.
  */
-final class RequestAdmission {
+final class RequestRules {
 
   /** The default timeout of an attempt, so that a hanging attempt does not last for days. */
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofMinutes(10);
@@ -67,7 +67,7 @@ final class RequestAdmission {
   /**
    * @param wallClock the clock that {@code runAt} refers to
    */
-  RequestAdmission(CoordinationConfig config, WorkCatalog catalog, InstantSource wallClock) {
+  RequestRules(CoordinationConfig config, WorkCatalog catalog, InstantSource wallClock) {
     this.wallClock = wallClock;
     this.config = config;
     this.catalog = catalog;

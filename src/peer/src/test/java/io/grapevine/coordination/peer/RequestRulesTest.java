@@ -36,15 +36,15 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.json.JsonMapper;
 
-class RequestAdmissionTest {
+class RequestRulesTest {
   private static final String ITEM = "{\"model\":\"%s\"}\n";
   private static final Requirement TINY = new Requirement("model", Comparison.EQUALS, "tiny");
   private static final Requirement NEAR = new Requirement("region", Comparison.EQUALS, "eu");
 
   private static final CoordinationConfig CONFIG = PeerSettings.coordination();
 
-  private final RequestAdmission admission =
-      new RequestAdmission(
+  private final RequestRules admission =
+      new RequestRules(
           CONFIG, new HandlerCatalog(List.of(new ModelHandler())), InstantSource.system());
 
   /** Derives a requirement from its payload. */

@@ -1,0 +1,223 @@
+package io.grapevine.coordination.peer;
+
+import io.grapevine.coordination.BulkSubmission;
+import io.grapevine.coordination.ChildPolicy;
+import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.Queues;
+import io.grapevine.coordination.Schedule;
+import io.grapevine.coordination.ScheduleGuard;
+import io.grapevine.coordination.StoreTrouble;
+import io.grapevine.coordination.Submission;
+import io.grapevine.job.Delivery;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobSpec;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a request becomes a job, and hands that job to whatever stores it: this peer, a
+ * transaction of the application, or a schedule.
+ *
+ * <p>The checks have one order. A request must be valid. If the store knows its idempotency key, it
+ * gets the earlier answer, even when the queue has filled up since. Then come its predecessors and
+ * its callback, and last the quotas, so that a refused request uses up no rate. Thread-safe, and
+ * most methods wait for the store.
+ */
+public final class Admission {
+  private final PeerComponents components;
+  private final JobJournal journal;
+  private final RequestRules rules;
+  private final Quotas quotas;
+  private final JobIds ids;
+
+  /** Stores a job that has been admitted, and returns the answer for its client. */
+  @FunctionalInterface
+  public interface Destination {
+    Submission store(JobEvent.Submitted entry, JobJournal.@Nullable Key key);
+  }
+
+  Admission(PeerComponents components) {
+    this.components = components;
+    this.journal = components.journal();
+    this.rules =
+        new RequestRules(components.bounds(), components.catalog(), components.clock().wall());
+    this.quotas =
+        new Quotas(
+            components.bounds().limits(), journal.queue(), journal::room, components.clock());
+    this.ids = new JobIds(components.network().self(), components.clock(), components.random());
+  }
+
+  /** Admits a job that this peer writes itself. */
+  Submission admit(JobRequest request, Destination destination) {
+    return admit(request, request.options().delivery() != Delivery.LIVE, _ -> false, destination);
+  }
+
+  /**
+   * Admits a job that is written with a transaction of the application.
+   *
+   * @param isPending whether a predecessor is not in the store yet, but will be
+   */
+  public Submission admitInTransaction(
+      JobRequest request, Predicate<JobId> isPending, Destination destination) {
+    return admit(request, false, isPending, destination);
+  }
+
+  private Submission admit(
+      JobRequest request,
+      boolean needsWriter,
+      Predicate<JobId> isPending,
+      Destination destination) {
+    boolean isLive = request.options().delivery() == Delivery.LIVE;
+    Optional<JobJournal.Key> key = request.key();
+    return rules
+        .check(request)
+        .or(() -> key.flatMap(it -> recall(it, request)))
+        .or(() -> needsWriter ? overload() : Optional.empty())
+        .or(() -> refusal(request, isPending))
+        .or(() -> quotas.refusal(List.of(request)))
+        .or(() -> isLive ? journal.startLive(request.type()) : Optional.empty())
+        .orElseGet(() -> destination.store(entry(jobFor(request)), key.orElse(null)));
+  }
+
+  /**
+   * Admits all of these jobs, or none.
+   *
+   * @param destination returns empty if another call has used the keys meanwhile
+   */
+  BulkSubmission admitAll(
+      List<JobRequest> requests,
+      BiFunction<List<JobEvent.Submitted>, List<JobJournal.Key>, Optional<BulkSubmission>>
+          destination) {
+    List<JobJournal.Key> keys = BulkKeys.of(requests);
+    return firstRefusal(requests, rules::check)
+        .or(() -> recall(keys, requests))
+        .or(() -> overload().map(Admission::refusalOfAll))
+        .or(() -> refusal(requests))
+        .or(() -> quotas.refusal(requests).map(Admission::refusalOfAll))
+        .or(
+            () ->
+                destination.apply(
+                    requests.stream().map(this::jobFor).map(this::entry).toList(), keys))
+        .or(() -> recall(keys, requests))
+        .orElseGet(() -> refusalOfAll(SchedulerDriver.unavailable(StoreTrouble.UNAVAILABLE)));
+  }
+
+  /** Why a schedule cannot have this job; empty if it can. */
+  Optional<Submission> refusalOfScheduled(JobRequest request) {
+    return rules.check(request).or(() -> callbackRefusal(request));
+  }
+
+  /** A store that is seconds behind gets no new jobs, so that the accepted ones can finish. */
+  private Optional<Submission> overload() {
+    return journal.isBehind()
+        ? Optional.of(SchedulerDriver.unavailable(StoreTrouble.SLOW))
+        : Optional.empty();
+  }
+
+  private Optional<Submission> refusal(JobRequest request, Predicate<JobId> isPending) {
+    if (request.options().labels().containsKey(Schedule.LABEL)
+        && request.options().retryOf() == null) {
+      return Optional.of(
+          new Submission.OutOfRange(
+              "labels/" + Schedule.LABEL,
+              "is reserved for the jobs of schedules; use another name"));
+    }
+    return rules.checkPredecessors(journal, request, isPending).or(() -> callbackRefusal(request));
+  }
+
+  private Optional<BulkSubmission> refusal(List<JobRequest> requests) {
+    Set<JobId> checked = RequestRules.validPredecessors(journal, requests);
+    return firstRefusal(requests, request -> refusal(request, checked::contains));
+  }
+
+  private Optional<Submission> callbackRefusal(JobRequest request) {
+    return Optional.ofNullable(request.options().callback())
+        .flatMap(url -> components.callbacks().refusal(url, request.client()));
+  }
+
+  private static Optional<BulkSubmission> firstRefusal(
+      List<JobRequest> requests, Function<JobRequest, Optional<Submission>> check) {
+    for (int index = 0; index < requests.size(); index++) {
+      Optional<Submission> reason = check.apply(requests.get(index));
+      if (reason.isPresent()) {
+        return Optional.of(new BulkSubmission.Refused(index, reason.get()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static BulkSubmission refusalOfAll(Submission reason) {
+    return new BulkSubmission.Refused(0, reason);
+  }
+
+  /** The answer for a request whose idempotency key the store knows; empty if it is new. */
+  public Optional<Submission> recall(JobJournal.Key key, JobRequest request) {
+    try {
+      return journal.recall(key, id -> rules.spec(request, id));
+    } catch (JournalException unreadable) {
+      return Optional.of(SchedulerDriver.unavailable(unreadable.trouble()));
+    }
+  }
+
+  private Optional<BulkSubmission> recall(List<JobJournal.Key> keys, List<JobRequest> requests) {
+    List<Job> jobs = new ArrayList<>();
+    for (JobJournal.Key key : keys) {
+      // A day after the call, some of its jobs may be forgotten before the first one.
+      Optional<Submission> answer =
+          recall(key, requests.get(jobs.size()))
+              .or(
+                  () ->
+                      jobs.stream()
+                          .findFirst()
+                          .map(first -> new Submission.KeyConflict(first.id())));
+      if (!(answer.orElse(null) instanceof Submission.Repeated(Job job))) {
+        return answer.map(Admission::refusalOfAll);
+      }
+      jobs.add(job);
+    }
+    Set<Integer> all = IntStream.range(0, jobs.size()).boxed().collect(Collectors.toSet());
+    return jobs.isEmpty() ? Optional.empty() : Optional.of(new BulkSubmission.Accepted(jobs, all));
+  }
+
+  /** Creates the job for a valid request, with a new id. That stores nothing. */
+  JobSpec jobFor(JobRequest request) {
+    JobOptions traced =
+        request.options().toBuilder().trace(components.tracing().current().orElse(null)).build();
+    Queues.Defaults defaults = journal.defaultsOf(request.type());
+    return rules.spec(rules.withDefaults(request.withOptions(traced), defaults), nextId());
+  }
+
+  JobId nextId() {
+    return ids.next();
+  }
+
+  /** The first entry of a job's history, as of now. */
+  public JobEvent.Submitted entry(JobSpec job) {
+    return new JobEvent.Submitted(
+        job.id(), components.clock().instant(), job, components.network().self());
+  }
+
+  /** The rules for children, which belong to work that was admitted already. */
+  ChildPolicy childPolicy(SchedulerDriver scheduler, ScheduleGuard rights) {
+    return new ChildAdmission(
+        this,
+        rules,
+        components.catalog(),
+        scheduler,
+        rights,
+        components.bounds().limits().client().bytes());
+  }
+}
