@@ -45,6 +45,9 @@ final class Migrations {
           + " TEXT NOT NULL, applied_by TEXT NOT NULL, PRIMARY KEY (module, version))";
   private static final Pattern OLDEST = Pattern.compile("(?m)^-- oldest: (\\d+)$");
 
+  /** SQLite skips the rest of a script after this line. */
+  private static final String ONLY_POSTGRESQL = "(?m)^-- only: postgresql$";
+
   private final Dialect dialect;
   private final String store;
   private final String schema;
@@ -93,7 +96,9 @@ final class Migrations {
     Matcher oldest = OLDEST.matcher(script);
     return "%s\nINSERT INTO %s VALUES ('%s', %s, %s, '%s', '%s');"
         .formatted(
-            Statements.resolve(script, dialect.placeholders()),
+            Statements.resolve(
+                dialect == Dialect.POSTGRESQL ? script : script.split(ONLY_POSTGRESQL, 2)[0],
+                dialect.placeholders()),
             HISTORY,
             module,
             version,

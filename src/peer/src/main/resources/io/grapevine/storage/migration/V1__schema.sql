@@ -379,3 +379,23 @@ CREATE TABLE peer_names (
   name      TEXT   NOT NULL,
   last_seen BIGINT NOT NULL -- its latest announcement, in milliseconds since 1970; 0 if that is unknown
 ) ${clustered};
+
+-- only: postgresql
+
+-- The jobs for people and their reports. No peer reads this view.
+CREATE VIEW job_overview AS
+SELECT
+  CAST(encode(id, 'hex') AS UUID) AS id,
+  type,
+  coalesce(outcome, status) AS status,
+  waits_for,
+  client AS submitter,
+  worker,
+  (SELECT name FROM peer_names WHERE peer = jobs.worker) AS worker_name,
+  to_timestamp(submitted_at / 1e9) AS submitted_at,
+  CASE WHEN waits_for = 'TIME' THEN to_timestamp(wake_at / 1e9) END AS scheduled_for,
+  to_timestamp(finished_at / 1e9) AS finished_at,
+  CAST(encode(parent, 'hex') AS UUID) AS parent,
+  CAST(encode(retried_by, 'hex') AS UUID) AS retried_by,
+  (SELECT coalesce(jsonb_object_agg(name, value), '{}') FROM job_labels WHERE job = jobs.id) AS labels
+FROM jobs;
