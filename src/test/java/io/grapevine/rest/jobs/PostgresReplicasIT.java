@@ -14,6 +14,7 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.llm.api.UsageStore;
+import io.grapevine.storage.jobs.JobStores;
 import io.grapevine.storage.jobs.JournalConfig;
 import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.storage.sql.Database;
@@ -432,7 +433,7 @@ class PostgresReplicasIT {
         new JournalConfig(Duration.ofDays(1), 1_000, 1 << 20, Duration.ofSeconds(1));
     SqlJobJournal journal;
     try (Database store = Database.open(DatabaseConfig.of(database))) {
-      journal = SqlJobJournal.open(store, dead, config, InstantSource.system());
+      journal = JobStores.open(store, dead, config, InstantSource.system());
       journal.admit(new JobEvent.Submitted(id, now, spec, dead), null, null).join();
     }
     journal.close(); // Without its database, it only ends its threads.

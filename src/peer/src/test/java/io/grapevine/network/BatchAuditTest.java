@@ -1,5 +1,6 @@
 package io.grapevine.network;
 
+import static io.grapevine.storage.jobs.JobStores.storageOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -14,6 +15,7 @@ import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.ledger.WorkRole;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.storage.jobs.JobStores;
 import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.storage.jobs.StoredJobs;
 import io.grapevine.storage.sql.Database;
@@ -132,18 +134,18 @@ class BatchAuditTest {
     KeyPair identity = KeyPair.generate(new SecureRandom());
     try (Database database = Database.open(DatabaseConfig.of("memory"));
         SqlJobJournal journal =
-            SqlJobJournal.open(
+            JobStores.open(
                 database, identity.peerId(), StoredJobs.CONFIG, InstantSource.system())) {
-      journal.queues().setReward(JobSamples.ECHO, 3);
+      storageOf(journal).queues().setReward(JobSamples.ECHO, 3);
       try (TestPeer stored = TestPeer.requester(identity, journal)) {
-        stored.tendParents(journal);
+        storageOf(stored).tendParents(journal);
         use(stored);
 
         JobId batch = loseAWorkerAmid(Delivery.AT_LEAST_ONCE);
 
         assertThat(client.finished(batch).status()).isEqualTo(JobStatus.SUCCEEDED);
         assertThat(all()).hasSizeGreaterThan(400);
-        assertThat(journal.queues().rewards(WorkRole.REQUESTER))
+        assertThat(storageOf(journal).queues().rewards(WorkRole.REQUESTER))
             .isEqualTo(Map.of(identity.peerId(), 3L * 400));
       }
     }

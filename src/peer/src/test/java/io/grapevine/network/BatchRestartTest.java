@@ -1,5 +1,6 @@
 package io.grapevine.network;
 
+import static io.grapevine.storage.jobs.JobStores.storageOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -7,6 +8,7 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.storage.jobs.JobStores;
 import io.grapevine.storage.jobs.JournalConfig;
 import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.storage.sql.Database;
@@ -133,10 +135,10 @@ class BatchRestartTest {
 
   private TestPeer requester(Database database) throws IOException {
     SqlJobJournal journal =
-        SqlJobJournal.open(database, identity.peerId(), KEPT, InstantSource.system());
+        JobStores.open(database, identity.peerId(), KEPT, InstantSource.system());
     open.add(journal);
     TestPeer requester = TestPeer.requester(identity, journal);
-    requester.tendParents(journal);
+    storageOf(requester).tendParents(journal);
     open.add(requester);
     for (TestPeer worker : workers) {
       worker.connect(requester);

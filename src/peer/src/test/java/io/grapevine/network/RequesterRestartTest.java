@@ -10,8 +10,8 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.storage.jobs.JobStores;
 import io.grapevine.storage.jobs.JournalConfig;
-import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import java.io.IOException;
@@ -114,8 +114,7 @@ class RequesterRestartTest {
   private TestPeer requester(Database database) throws IOException {
     TestPeer requester =
         TestPeer.requester(
-            identity,
-            SqlJobJournal.open(database, identity.peerId(), KEPT, InstantSource.system()));
+            identity, JobStores.open(database, identity.peerId(), KEPT, InstantSource.system()));
     open.add(requester);
     worker.connect(requester);
     return requester;

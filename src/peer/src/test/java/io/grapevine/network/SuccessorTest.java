@@ -22,6 +22,7 @@ import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.WorkMessage;
+import io.grapevine.storage.jobs.JobStores;
 import io.grapevine.storage.jobs.JournalConfig;
 import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.storage.sql.Database;
@@ -276,7 +277,7 @@ class SuccessorTest {
   }
 
   private static SqlJobJournal journal(Database database, KeyPair identity) {
-    return SqlJobJournal.open(database, identity.peerId(), SHORT_LEASE, InstantSource.system());
+    return JobStores.open(database, identity.peerId(), SHORT_LEASE, InstantSource.system());
   }
 
   private TestPeer worker(PeerId... requesters) throws IOException {

@@ -1,5 +1,6 @@
 package io.grapevine.network;
 
+import static io.grapevine.storage.jobs.JobStores.storageOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.CoordinationConfig;
@@ -27,6 +28,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pubsub.GossipService;
 import io.grapevine.libp2p.pubsub.TopicReader;
 import io.grapevine.libp2p.pubsub.TopicSnapshot;
+import io.grapevine.storage.jobs.JobStores;
 import io.grapevine.storage.jobs.JournalConfig;
 import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.storage.sql.Database;
@@ -149,7 +151,7 @@ public final class TestPeer implements AutoCloseable {
     KeyPair identity = KeyPair.generate(new SecureRandom());
     Database database = Database.open(DatabaseConfig.of("memory"));
     SqlJobJournal journal =
-        SqlJobJournal.open(
+        JobStores.open(
             database,
             identity.peerId(),
             new JournalConfig(Duration.ofDays(1), 1_000, 1 << 28, Duration.ofSeconds(15)),
@@ -166,7 +168,8 @@ public final class TestPeer implements AutoCloseable {
 
   /** Lets the journal of this peer make the children of parents. */
   public void tendParents(SqlJobJournal journal) {
-    journal.tendParents(coordination.childPolicy(ScheduleGuard.NONE), PeerSettings.spool());
+    storageOf(journal)
+        .tendParents(coordination.childPolicy(ScheduleGuard.NONE), PeerSettings.spool());
   }
 
   public JobTrees.Counts counts(JobId parent) {

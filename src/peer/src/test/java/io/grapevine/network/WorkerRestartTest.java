@@ -10,8 +10,8 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.storage.jobs.JobStores;
 import io.grapevine.storage.jobs.JournalConfig;
-import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.storage.jobs.SqlResultStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
@@ -122,7 +122,7 @@ class WorkerRestartTest {
     TestPeer requester =
         TestPeer.requester(
             requesterKey,
-            SqlJobJournal.open(database, requesterKey.peerId(), KEPT, InstantSource.system()));
+            JobStores.open(database, requesterKey.peerId(), KEPT, InstantSource.system()));
     open.add(requester);
     return requester;
   }

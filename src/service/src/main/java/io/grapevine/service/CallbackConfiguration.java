@@ -36,14 +36,14 @@ class CallbackConfiguration {
       throw new StartupException(
           "TLS is not available. Check the javax.net.ssl options of Java.", unusable);
     }
-    return (journal, host, isRequester) -> {
+    return (storage, host, isRequester) -> {
       TargetPolicy policy =
           new TargetPolicy(
               properties.allowedNetworks(), () -> LocalMachine.addresses(host.addresses()));
-      InstantSource clock = journal.database().clock();
+      InstantSource clock = storage.database().clock();
       WebhookClient client =
           new WebhookClient(policy, NameResolver.system(), tls, access::callbackSecret, clock);
-      CallbackSender sender = new CallbackSender(journal.callbacks(), client, clock);
+      CallbackSender sender = new CallbackSender(storage.callbacks(), client, clock);
       if (isRequester) {
         sender.start();
       }

@@ -1,5 +1,6 @@
 package io.grapevine.callback;
 
+import static io.grapevine.storage.jobs.JobStores.storageOf;
 import static io.grapevine.storage.jobs.StoredJobs.refused;
 import static io.grapevine.storage.jobs.StoredJobs.submitted;
 import static io.grapevine.storage.jobs.StoredJobs.withCallback;
@@ -12,6 +13,7 @@ import io.grapevine.coordination.Submission;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.CallbackStatus.State;
 import io.grapevine.job.JobEvent;
+import io.grapevine.storage.jobs.JobStores;
 import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.storage.jobs.StoredJobs;
 import io.grapevine.storage.sql.Database;
@@ -61,7 +63,7 @@ class CallbackSenderTest {
   @BeforeEach
   void open() throws Exception {
     database = Database.open(DatabaseConfig.of(Database.MEMORY));
-    journal = SqlJobJournal.open(database, StoredJobs.SELF, StoredJobs.CONFIG, clock);
+    journal = JobStores.open(database, StoredJobs.SELF, StoredJobs.CONFIG, clock);
     receiver = new WebhookReceiver();
     sender = startSender();
   }
@@ -104,7 +106,7 @@ class CallbackSenderTest {
     journal.admit(submitted(1), null, null).join();
     journal.append(refused(1), null).join();
 
-    assertThat(journal.callbacks().pendingByClient()).isEmpty();
+    assertThat(storageOf(journal).callbacks().pendingByClient()).isEmpty();
     assertThat(journal.callbackStatus(journal.find(job(1)).orElseThrow())).isEmpty();
   }
 
@@ -259,7 +261,7 @@ class CallbackSenderTest {
     sender.close();
     finish(1, url);
 
-    assertThat(journal.callbacks().pending(Set.of(), Set.of(), 1).getFirst().receiver())
+    assertThat(storageOf(journal).callbacks().pending(Set.of(), Set.of(), 1).getFirst().receiver())
         .isEqualTo(expected);
   }
 
@@ -267,7 +269,7 @@ class CallbackSenderTest {
     TargetPolicy policy = new TargetPolicy(List.of(AllowedTarget.parse("127.0.0.1/32")), Set::of);
     WebhookClient webhooks =
         new WebhookClient(policy, this::resolve, SSLContext.getDefault(), _ -> SECRET, clock);
-    CallbackSender started = new CallbackSender(journal.callbacks(), webhooks, clock);
+    CallbackSender started = new CallbackSender(storageOf(journal).callbacks(), webhooks, clock);
     started.start();
     return started;
   }

@@ -2,10 +2,10 @@ package io.grapevine.starter;
 
 import io.grapevine.coordination.CallbackAdmission;
 import io.grapevine.libp2p.host.Swarm;
-import io.grapevine.storage.jobs.SqlJobJournal;
+import io.grapevine.storage.jobs.JobStorage;
 
 /** Gives a peer its callbacks. Only the service has this bean, since its API keys sign them. */
 @FunctionalInterface
 public interface CallbackFactory {
-  CallbackAdmission create(SqlJobJournal journal, Swarm host, boolean isRequester);
+  CallbackAdmission create(JobStorage storage, Swarm host, boolean isRequester);
 }

@@ -12,6 +12,7 @@ import io.grapevine.starter.settings.PeerProperties;
 import io.grapevine.starter.settings.Role;
 import io.grapevine.starter.settings.StartupException;
 import io.grapevine.starter.settings.WorkerProperties;
+import io.grapevine.storage.jobs.TestSupport;
 import io.grapevine.work.runner.HandlerCatalog;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -193,7 +194,7 @@ class EmbeddedConfiguration {
   @Bean
   @ConditionalOnBooleanProperty("grapevine.test")
   TestJobs grapevineTestJobs(Peer peer) {
-    return peer.journal()::makeScheduledJobsDue;
+    return () -> TestSupport.makeScheduledJobsDue(peer.storage());
   }
 
   /** Logs the id and the addresses, which the operator needs to configure other peers. */

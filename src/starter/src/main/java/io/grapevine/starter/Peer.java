@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param http connects to the HTTP API of other peers
  * @param observer counts what happens on the network, also on the streams of features
  * @param workTypes of this peer and of its workers
- * @param journal the peer's jobs
+ * @param storage has the peer's jobs, queues and schedules
  * @param callbacks notifies clients that their jobs have ended, if this peer is the service
  * @param ledger the outcomes of all peers
  * @param ledgerSync reads missed outcomes from other peers; absent if this one keeps no ledger
@@ -42,7 +42,7 @@ public record Peer(
     PeerHttp http,
     NetworkObserver observer,
     WorkTypeDirectory workTypes,
-    SqlJobJournal journal,
+    JobStorage storage,
     CallbackAdmission callbacks,
     OutcomeLedger ledger,
     @Nullable LedgerSync ledgerSync,
@@ -51,7 +51,12 @@ public record Peer(
 
   /** Begins to make the children of parents. */
   void tendParents(ScheduleGuard rights) {
-    journal.tendParents(coordination.childPolicy(rights), limits.spool());
+    storage.tendParents(coordination.childPolicy(rights), limits.spool());
+  }
+
+  /** The stored jobs, which leaves out the live ones. */
+  public SqlJobJournal journal() {
+    return storage.jobs();
   }
 
   public Swarm host() {
@@ -79,7 +84,7 @@ public record Peer(
     callbacks.close();
     Optional.ofNullable(ledgerSync).ifPresent(LedgerSync::close);
     ledger.close();
-    journal.close();
+    storage.close();
     network.close();
   }
 }

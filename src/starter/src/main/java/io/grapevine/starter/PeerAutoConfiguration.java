@@ -195,7 +195,7 @@ public class PeerAutoConfiguration {
 
   @Bean
   Queues grapevineQueues(Peer peer) {
-    return peer.journal().queues();
+    return peer.storage().queues();
   }
 
   @Bean

@@ -45,7 +45,7 @@ import io.grapevine.starter.settings.PeerProperties;
 import io.grapevine.starter.settings.Role;
 import io.grapevine.starter.settings.StartupException;
 import io.grapevine.starter.settings.WorkerProperties;
-import io.grapevine.storage.jobs.SqlJobJournal;
+import io.grapevine.storage.jobs.JobStorage;
 import io.grapevine.storage.sql.StoreException;
 import io.grapevine.work.runner.Availability;
 import io.grapevine.work.runner.HandlerCatalog;
@@ -177,10 +177,10 @@ final class PeerFactory {
         worker.toConfig(
             names.own(),
             roles.contains(Role.WORKER) ? catalog.concurrency() : Collections.emptySortedMap());
-    SqlJobJournal journal = openJournal(store, identity.peerId());
+    JobStorage storage = openStorage(store, identity.peerId());
     boolean keepsAll = roles.contains(Role.REQUESTER) || jobs.keepAllOutcomes();
     Guests guests = guests(store, identity.peerId(), location);
-    OutcomeLedger ledger = store.ledger(identity.peerId(), guests);
+    OutcomeLedger ledger = store.ledger(guests);
 
     PeerNetwork peers = listen(identity, location, observers);
     Swarm host = peers.host();
@@ -189,17 +189,17 @@ final class PeerFactory {
     var exchange = new Libp2pJobNetwork(peers, limits, observers.network(), observers.tracing());
     HandlerRunner runner = runner(work, location, observers);
     runner.setStarting(isEmbedded && location.isFirst());
-    CallbackAdmission callbacks = callbacks(journal, host, roles);
+    CallbackAdmission callbacks = callbacks(storage, host, roles);
     PeerCoordination coordination =
         PeerCoordination.start(
             new PeerComponents(
                 exchange,
-                journal,
+                storage.jobs(),
                 ledger,
                 catalog,
                 work,
                 runner,
-                jobs.toConfig(roles.contains(Role.REQUESTER), journal.isDurable()),
+                jobs.toConfig(roles.contains(Role.REQUESTER), storage.jobs().isDurable()),
                 observers.coordination(),
                 probe,
                 new MonotonicClock(clock),
@@ -210,7 +210,7 @@ final class PeerFactory {
                 observers.tracing(),
                 callbacks));
     spool.addPeer(coordination::usesSpoolFor);
-    Schedules schedules = new Schedules(journal.schedules(), coordination, clock);
+    Schedules schedules = new Schedules(storage.schedules(), coordination, clock);
 
     LedgerSync ledgerSync =
         keepsAll
@@ -231,7 +231,7 @@ final class PeerFactory {
             observers.network(),
             new WorkTypeDirectory(
                 host, enabledTypes(), coordination::workers, guests, observers.network()),
-            journal,
+            storage,
             callbacks,
             ledger,
             ledgerSync,
@@ -277,22 +277,22 @@ final class PeerFactory {
         .toList();
   }
 
-  private SqlJobJournal openJournal(Store store, PeerId self) {
-    SqlJobJournal journal = store.journal(self);
+  private JobStorage openStorage(Store store, PeerId self) {
+    JobStorage storage = store.jobs(self);
     try {
-      journal.requireOneNetwork(membership.keys().stream().map(PreSharedKey::fingerprint).toList());
+      storage.requireOneNetwork(membership.keys().stream().map(PreSharedKey::fingerprint).toList());
     } catch (StoreException foreign) {
-      journal.close(); // Its lease would keep the right peers from starting.
+      storage.close(); // Its lease would keep the right peers from starting.
       throw foreign;
     }
-    journal.eraseSecrets(catalog);
-    return journal;
+    storage.eraseSecrets(catalog);
+    return storage;
   }
 
-  private CallbackAdmission callbacks(SqlJobJournal journal, Swarm host, Set<Role> roles) {
+  private CallbackAdmission callbacks(JobStorage storage, Swarm host, Set<Role> roles) {
     return callbackFactory == null
         ? CallbackAdmission.NONE
-        : callbackFactory.create(journal, host, roles.contains(Role.REQUESTER));
+        : callbackFactory.create(storage, host, roles.contains(Role.REQUESTER));
   }
 
   private void discover(

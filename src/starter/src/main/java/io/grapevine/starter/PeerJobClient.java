@@ -483,7 +483,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   // Queues and schedules
 
   private Queues queues() {
-    return parts.get().peer().journal().queues();
+    return parts.get().peer().storage().queues();
   }
 
   @Override

@@ -9,7 +9,6 @@ import io.grapevine.network.wire.OutcomeCodec;
 import io.grapevine.starter.settings.JobProperties;
 import io.grapevine.starter.settings.StorageProperties;
 import io.grapevine.storage.jobs.JournalConfig;
-import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.storage.jobs.SqlPeerNames;
 import io.grapevine.storage.jobs.SqlResultStore;
 import io.grapevine.storage.jobs.StoreNetwork;
@@ -96,12 +95,11 @@ record Store(Database database, JournalConfig jobsKept, int outcomesKept) implem
     return new Store(Database.open(DatabaseConfig.of(Database.MEMORY)), jobsKept, outcomesKept);
   }
 
-  SqlJobJournal journal(PeerId self) {
-    return SqlJobJournal.open(database, self, jobsKept, database.clock());
+  JobStorage jobs(PeerId self) {
+    return JobStorage.open(database, self, jobsKept, database.clock());
   }
 
-  /** */
-  OutcomeLedger ledger(PeerId self, Guests guests) {
+  OutcomeLedger ledger(Guests guests) {
     return SqlOutcomeLedger.open(
         database, outcomesKept, it -> !guests.isGuest(it.requester()), OutcomeCodec::read);
   }

@@ -78,7 +78,7 @@ final class Parent {
   /** What all parents of one requester use. The plans are a cache. */
   record Context(
       PeerId self,
-      SqlJobJournal journal,
+      JobStorage storage,
       JobTables tables,
       SqlJobTrees trees,
       ChildPolicy policy,
@@ -86,7 +86,7 @@ final class Parent {
       InstantSource clock,
       Map<JobId, BatchPlan> plans) {
     Database database() {
-      return journal.database();
+      return storage.database();
     }
 
     /** Runs statements with the planner settings of the writer, and waits for their commit. */
@@ -151,7 +151,7 @@ final class Parent {
       if (row.isDeleted()) {
         context
             .call(batch -> deleteChildren(context, id, batch))
-            .forEach(context.journal()::forget);
+            .forEach(context.storage().jobs()::forget);
       } else if (row.isWaiting()) {
         JobTables tables = context.tables();
         var stored =
@@ -261,7 +261,7 @@ final class Parent {
     version++;
     committed = next;
     children.forEach(
-        child -> context.journal().stored(child.spec(), child.spec().needsPromotion()));
+        child -> context.storage().stored(child.spec(), child.spec().needsPromotion()));
     context.policy().stored(List.copyOf(children));
     writes.clear();
     children.clear();
@@ -373,7 +373,7 @@ final class Parent {
     writes.add(
         batch -> {
           batch.execute(sql("claim_parent"), context.self().toString(), id());
-          context.journal().update(batch, change);
+          context.storage().jobs().update(batch, change);
         });
     commit();
     var _ = job.written(change);
@@ -488,7 +488,10 @@ final class Parent {
     }
     JobEvent.Submitted entry = context.policy().entry(spec, child);
     JobTables.NewJob stored =
-        context.journal().unclaimed(entry, context.journal().keep(child.payload()), null);
+        context
+            .storage()
+            .jobs()
+            .unclaimed(entry, context.storage().jobs().keep(child.payload()), null);
     writes.add(batch -> tables.insert(batch, stored, _ -> {}));
     children.add(entry);
     return entry.job();
@@ -512,7 +515,7 @@ final class Parent {
       }
       state.cancelledUpTo = end;
       commit();
-      context.journal().wake();
+      context.storage().wake();
     }
     return end < state.lastPlace();
   }
@@ -614,7 +617,7 @@ final class Parent {
           }
         }
       }
-      return context.journal().keep(joined.finish(arguments));
+      return context.storage().jobs().keep(joined.finish(arguments));
     }
   }
 
@@ -671,8 +674,8 @@ final class Parent {
       var _ = context.database().writer().submitErasure(_ -> {}, 0);
     }
     context.plans().remove(spec.id());
-    context.journal().concluded(job.job());
-    context.journal().announce(spec.id());
+    context.storage().concluded(job.job());
+    context.storage().announce(spec.id());
     context
         .policy()
         .ended(

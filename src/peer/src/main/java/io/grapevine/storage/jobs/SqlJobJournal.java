@@ -5,8 +5,6 @@ import static io.grapevine.storage.jobs.JournalFailures.journalException;
 import static io.grapevine.storage.jobs.JournalFailures.read;
 import static java.util.Objects.requireNonNull;
 
-import io.grapevine.coordination.CallbackStore;
-import io.grapevine.coordination.ChildPolicy;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobLogs;
 import io.grapevine.coordination.JobPage;
@@ -14,14 +12,11 @@ import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.Queues;
-import io.grapevine.coordination.ScheduleStore;
 import io.grapevine.coordination.SharedStore;
 import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
-import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.machine.DiskRoom;
-import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
@@ -32,11 +27,7 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.batch.BatchPlan;
-import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.limits.BoundedMap;
 import io.grapevine.scheduler.SchedulerEffect;
-import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import io.grapevine.scheduler.queue.Lanes;
 import io.grapevine.storage.jobs.JobTables.KeyTakenException;
@@ -47,7 +38,6 @@ import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.storage.sql.LargeContents;
-import io.grapevine.storage.sql.Notifications;
 import io.grapevine.storage.sql.StoreException;
 import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;
@@ -55,10 +45,8 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -82,7 +70,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The history is the truth, and the state of a job is its fold. The other columns repeat what
  * jobs are searched by, and say where a job waits. A job that no requester has claimed is in the
  * store alone. The {@linkplain Claims claimed} jobs of this requester and those that finished last
- * are also in memory, so most reads need no query.
+ * are also in the {@link JobCache}, so most reads need no query.
  *
  * <p>Appending never waits for the disk, so an {@link UnfinishedJob} has two states: the one that
  * is durable, and the one after all pending events. New events are checked against the second, and
@@ -102,34 +90,7 @@ public final class SqlJobJournal implements JobJournal {
 
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
 
-  /** The plans of so many batches are cached. */
-  private static final int MAX_PLANS = 8;
-
   private static final Duration CANCEL_LIMIT = Duration.ofSeconds(8);
-
-  /** These hints to the other requesters are followed by the id of a job. */
-  private static final String DUE_HINT = "due:";
-
-  private static final String DELETED_HINT = "deleted:";
-
-  private final Database database;
-  private final GroupWriter writer;
-  private final JobTables tables;
-  private final LargeContents contents;
-  private final Lease lease;
-  private final PeerId self;
-  private final Claims claims;
-  private final QueueWatch queue;
-  private final QueueCounts counts;
-  private final SqlQueues queues;
-  private final Retention retention;
-  private final boolean isDurable;
-  private final SqlCallbackStore callbacks;
-  private final SharedStore shared;
-
-  private final InstantSource clock;
-
-  private final FinishedJobs finished = new FinishedJobs();
 
   /**
    * The idempotency keys that are being written. A second request with the same key waits here,
@@ -137,79 +98,27 @@ public final class SqlJobJournal implements JobJournal {
    */
   private final Map<String, CompletableFuture<Void>> keys = new ConcurrentHashMap<>();
 
-  private final SqlJobTrees trees;
-  private volatile @Nullable ParentWatch parents;
-  private volatile @Nullable SecretEraser eraser;
+  final JobStorage storage;
+  private final Database database;
+  private final GroupWriter writer;
+  private final LargeContents contents;
+  private final JobTables tables;
+  private final Claims claims;
+  private final JobCache cache;
 
-  private SqlJobJournal(PeerId self, Database database, JournalConfig config, InstantSource clock) {
-    this.database = database;
+  SqlJobJournal(JobStorage storage) {
+    this.storage = storage;
+    this.database = storage.database();
     this.writer = database.writer();
-    this.tables = new JobTables(self, database, clock);
     this.contents = database.contents();
-    this.self = self;
-    this.lease = new Lease(self, database, config);
-    this.counts = new QueueCounts(tables, database.reads());
-    this.queues = new SqlQueues(database, counts, clock, this::wake);
-    this.claims = new Claims(self, database, tables, lease, queues, clock, this::endDamaged);
-    this.queue = new QueueWatch(database, tables, claims, queues, clock, this::wakeParent);
-    this.trees = new SqlJobTrees(database, tables);
-    this.retention = new Retention(database, tables, counts, config, clock, this::forget);
-    this.isDurable = database.isDurable();
-    this.callbacks = new SqlCallbackStore(self, database, tables);
-    this.shared = config.mayBeShared() ? new SqlSharedStore(database) : SharedStore.NONE;
-
-    this.clock = clock;
-  }
-
-  /**
-   * Opens the journal and begins a new epoch, which fences any other process with the same
-   * identity.
-   *
-   * @throws StoreException if the database does not work
-   */
-  public static SqlJobJournal open(
-      Database database, PeerId self, JournalConfig config, InstantSource clock) {
-    SqlJobJournal journal = new SqlJobJournal(self, database, config, clock);
-    journal.lease.register();
-    journal.retention.start();
-    return journal;
-  }
-
-  /**
-   * Checks that this peer can reach the same workers as the others that use the store now.
-   *
-   * @param networkKeys the fingerprints of this peer's network keys
-   * @throws StoreException if a peer with a current lease has none of them
-   */
-  public void requireOneNetwork(List<String> networkKeys) {
-    if (isShared()) {
-      lease.requireOneNetwork(networkKeys);
-    }
-  }
-
-  /**
-   * Starts erasing secrets from the payloads of finished jobs. The catalog identifies the secrets.
-   */
-  public void eraseSecrets(WorkCatalog catalog) {
-    eraser = SecretEraser.start(database, tables, catalog);
-  }
-
-  /** Starts making the children of parents, and ending those parents. Only a requester does. */
-  public void tendParents(ChildPolicy policy, Spool spool) {
-    Map<JobId, BatchPlan> plans = Collections.synchronizedMap(new BoundedMap<>(MAX_PLANS));
-    ParentWatch watch =
-        new ParentWatch(new Parent.Context(self, this, tables, trees, policy, spool, clock, plans));
-    parents = watch;
-    watch.start();
-  }
-
-  private void wakeParent(@Nullable JobId parent) {
-    Optional.ofNullable(parents).ifPresent(it -> it.wake(parent));
+    this.tables = storage.tables;
+    this.claims = storage.claims;
+    this.cache = storage.cache;
   }
 
   @Override
   public JobTrees trees() {
-    return trees;
+    return storage.trees;
   }
 
   @Override
@@ -268,7 +177,7 @@ public final class SqlJobJournal implements JobJournal {
                 Set<JobId> answers = Set.copyOf(ids);
                 events.stream()
                     .filter(event -> answers.contains(event.job()))
-                    .forEach(event -> stored(event.spec(), event.spec().needsPromotion()));
+                    .forEach(event -> storage.stored(event.spec(), event.spec().needsPromotion()));
               } else if (!(cause(failure) instanceof KeyTakenException)) {
                 throw journalException(failure);
               }
@@ -304,20 +213,15 @@ public final class SqlJobJournal implements JobJournal {
 
   private void arrived(NewJob row) {
     JobOptions options = row.job().spec().options();
-    stored(
+    storage.stored(
         row.job().spec(),
         row.key() != null || options.uniqueKey() != null || row.job().spec().needsPromotion());
   }
 
   NewJob unclaimed(JobEvent.Submitted event, Content payload, @Nullable Key key) {
     String history = HistoryText.line(0, event);
-    return new NewJob(Job.submitted(event), history, payload, key, false, hasSecrets(event.spec()));
-  }
-
-  void stored(JobSpec job, boolean needsPromotion) {
-    counts.changed(job, 1);
-    waits(needsPromotion);
-    announce(job.id());
+    return new NewJob(
+        Job.submitted(event), history, payload, key, false, storage.hasSecrets(event.spec()));
   }
 
   private CompletableFuture<Submission> unlessRepeated(
@@ -375,7 +279,7 @@ public final class SqlJobJournal implements JobJournal {
                         payload,
                         key,
                         true,
-                        hasSecrets(event.spec())),
+                        storage.hasSecrets(event.spec())),
                 batch -> {
                   write.prepare(batch, first);
                   return true;
@@ -388,10 +292,6 @@ public final class SqlJobJournal implements JobJournal {
                   ended(write, failure);
                 });
     return complete.thenApply(_ -> new Submission.Accepted(Job.submitted(event)));
-  }
-
-  private boolean hasSecrets(JobSpec job) {
-    return eraser != null && eraser.mayHaveSecrets(job);
   }
 
   /** Decides in the transaction of a job whether that job is stored. */
@@ -412,20 +312,11 @@ public final class SqlJobJournal implements JobJournal {
         .thenApply(
             id -> {
               if (id.equals(Optional.of(job.id()))) {
-                waits(job.needsPromotion());
-                announce(job.id());
+                storage.waits(job.needsPromotion());
+                storage.announce(job.id());
               }
               return id;
             });
-  }
-
-  /** A job has entered the queue. The own scheduler knows of one that only needs a worker. */
-  private void waits(boolean needsPromotion) {
-    if (needsPromotion) {
-      queue.wake();
-    } else {
-      queue.wakeOthers();
-    }
   }
 
   /** Stores a large payload, and then the job that names it. */
@@ -450,7 +341,7 @@ public final class SqlJobJournal implements JobJournal {
                 throw journalException(failure);
               }
               if (job.id().equals(answer.get())) {
-                counts.changed(job, 1);
+                storage.counts.changed(job, 1);
               }
               return Optional.ofNullable(answer.get());
             });
@@ -467,17 +358,17 @@ public final class SqlJobJournal implements JobJournal {
           }
         };
     JournalFailures.await(writer.submit(write), CANCEL_LIMIT);
-    wake();
+    storage.wake();
   }
 
   @Override
   public void makeDue(JobId id) {
-    long now = Columns.nanos(clock.instant());
+    long now = Columns.nanos(storage.clock.instant());
     JournalFailures.await(
         writer.submit(batch -> batch.add(tables.sql("make_due"), now, now, Columns.id(id), now)),
         WRITE_LIMIT);
-    database.notifications().publish(DUE_HINT + id);
-    wake();
+    database.notifications().publish(JobStorage.DUE_HINT + id);
+    storage.wake();
   }
 
   @Override
@@ -485,7 +376,7 @@ public final class SqlJobJournal implements JobJournal {
     GroupWriter.Call<List<JobId>> deletion =
         batch -> {
           // A job that has just ended stays until those behind it have heard of that.
-          var _ = new Promotion(batch, tables, database.dialect(), clock.instant()).run();
+          var _ = new Promotion(batch, tables, database.dialect(), storage.clock.instant()).run();
           return tables.delete(
               batch,
               batch.query(
@@ -493,39 +384,16 @@ public final class SqlJobJournal implements JobJournal {
         };
     List<JobId> deleted = JournalFailures.join(writer.call(deletion));
     for (JobId id : deleted) {
-      forget(id);
-      database.notifications().publish(DELETED_HINT + id);
+      cache.remove(id);
+      database.notifications().publish(JobStorage.DELETED_HINT + id);
     }
-    wake();
+    storage.wake();
     return Set.copyOf(deleted);
-  }
-
-  private void hinted(String hint, Ownership ownership) {
-    if (hint.startsWith(DUE_HINT)) {
-      JobId.parse(hint.substring(DUE_HINT.length()))
-          .map(SchedulerEvent.RunRequested::new)
-          .ifPresent(ownership::report);
-    } else if (hint.startsWith(DELETED_HINT)) {
-      JobId.parse(hint.substring(DELETED_HINT.length())).ifPresent(this::forget);
-    } else if (hint.equals(Notifications.GAP)) {
-      finished.clear();
-    }
-  }
-
-  /** Lets all requesters look at the store at once. */
-  void wake() {
-    wakeParent(null);
-    queue.wake();
   }
 
   @Override
   public Optional<Submission> startLive(WorkType type) {
-    return queues.startLive(type);
-  }
-
-  /** The queues of this store. */
-  public Queues queues() {
-    return queues;
+    return storage.queues.startLive(type);
   }
 
   @Override
@@ -601,9 +469,10 @@ public final class SqlJobJournal implements JobJournal {
   void update(WriteBatch batch, Change change) throws SQLException {
     tables.update(batch, change);
     if (change.job().status().isFinal()) {
-      queue.concluding(batch);
+      storage.queue.concluding(batch);
       if (change.job().spec().options().callback() != null) {
-        callbacks.insert(batch, change.job().spec(), CallbackStatus.dueAt(clock.instant()));
+        storage.callbacks.insert(
+            batch, change.job().spec(), CallbackStatus.dueAt(storage.clock.instant()));
       }
     }
   }
@@ -626,19 +495,15 @@ public final class SqlJobJournal implements JobJournal {
         throw new JournalException(
             "an earlier entry of job " + job.job().id() + " could not be stored");
       }
-      lease.fence(batch);
-      isAwardRefused = wanted.starts() > 0 && !queues.tryStart(batch, wanted.job().spec().type());
+      storage.lease.fence(batch);
+      isAwardRefused =
+          wanted.starts() > 0 && !storage.queues.tryStart(batch, wanted.job().spec().type());
       change = isAwardRefused ? job.changeBeforeAward() : wanted;
     }
 
     Change change() {
       return requireNonNull(change);
     }
-  }
-
-  /** The callbacks of the jobs that have ended. */
-  public CallbackStore callbacks() {
-    return callbacks;
   }
 
   /** Applies the result of a job's write, and begins its next one. */
@@ -655,43 +520,27 @@ public final class SqlJobJournal implements JobJournal {
     List<CompletableFuture<Void>> waiting = job.written(change);
     JobId id = change.job().id();
     if (change.job().status().isFinal()) {
-      finished.add(job.withoutPayload(), change.result());
+      cache.addFinished(job.withoutPayload(), change.result());
       claims.remove(id, job);
-      concluded(change.job());
+      storage.concluded(change.job());
     } else if (change.job().isParent()) {
       claims.remove(id, job);
-      wakeParent(id);
+      storage.wakeParent(id);
     } else if (change.pause() != null) {
       claims.remove(id, job);
       if (change.pause().isZero()) {
         claims.cursors().rewind(Lanes.of(change.job().spec()));
       }
-      waits(change.pause().isPositive() || change.job().status() == JobStatus.SCHEDULED);
+      storage.waits(change.pause().isPositive() || change.job().status() == JobStatus.SCHEDULED);
     }
-    announce(id);
+    storage.announce(id);
     waiting.forEach(done -> done.complete(null));
     if (write.isAwardRefused) {
       job.failed().forEach(done -> done.completeExceptionally(new AwardRefusedException()));
-      queue.wake();
+      storage.queue.wake();
     } else {
       job.endWrite();
       writeSoon(job);
-    }
-  }
-
-  /** Tells the other requesters on this store that the history of a job has grown. */
-  void announce(JobId job) {
-    database.notifications().publish(job.toString());
-  }
-
-  /** Notifies those who wait for the end of a job that its outcome is committed. */
-  void concluded(Job job) {
-    Optional.ofNullable(job.spec().parent()).ifPresent(this::wakeParent);
-    queue.concluded(job.spec());
-    counts.changed(job.spec(), -1);
-    Optional.ofNullable(eraser).ifPresent(it -> it.finished(job.spec()));
-    if (job.spec().options().callback() != null) {
-      callbacks.added();
     }
   }
 
@@ -718,7 +567,7 @@ public final class SqlJobJournal implements JobJournal {
             use ->
                 new Job(
                     request.apply(use.job()),
-                    self,
+                    storage.self,
                     use.submittedAt(),
                     requireNonNull(use.outcome()),
                     List.of(),
@@ -728,36 +577,24 @@ public final class SqlJobJournal implements JobJournal {
                     false));
   }
 
-  /** Returns a cached unfinished job, provided that its submission is durable. */
-  private Optional<UnfinishedJob> stored(JobId id) {
-    return claims.find(id).filter(UnfinishedJob::isStored);
-  }
-
   @Override
   public Optional<Job> find(JobId id) {
-    return stored(id)
-        .map(UnfinishedJob::job)
-        .or(() -> finished.find(id).map(FinishedJobs.Finished::job))
-        .or(() -> read(() -> tables.find(id)).map(JobTables.Stored::job));
+    return cache.job(id).or(() -> read(() -> tables.find(id)).map(JobTables.Stored::job));
   }
 
   @Override
   public SharedStore shared() {
-    return shared;
+    return storage.shared;
   }
 
   @Override
   public List<JobId> open() {
-    return read(() -> tables.open(!isShared()));
-  }
-
-  private boolean isShared() {
-    return shared instanceof SqlSharedStore;
+    return read(() -> tables.open(!storage.isShared()));
   }
 
   @Override
   public StoredQueue queue() {
-    return counts;
+    return storage.counts;
   }
 
   @Override
@@ -777,21 +614,6 @@ public final class SqlJobJournal implements JobJournal {
                 .set());
   }
 
-  /** For tests of applications: ends every delay and backoff that is in the store now. */
-  public void makeScheduledJobsDue() {
-    long now = Columns.nanos(clock.instant());
-    String sql =
-        "UPDATE jobs SET wake_at = ?, due_at = ? WHERE waits_for IN ('PREDECESSOR', 'TIME') AND"
-            + " wake_at > ?";
-    JournalFailures.await(writer.submit(batch -> batch.add(sql, now, now, now)), WRITE_LIMIT);
-    queue.wake();
-  }
-
-  /** The schedules of this store. */
-  public ScheduleStore schedules() {
-    return new SqlScheduleStore(database, this);
-  }
-
   @Override
   public Optional<JobId> retriedBy(JobId id) {
     return read(() -> tables.retriedBy(id));
@@ -804,12 +626,14 @@ public final class SqlJobJournal implements JobJournal {
 
   @Override
   public long bytesStoredBy(String client) {
-    return counts.size(client).bytes() + read(() -> retention.bytesSparedFor(client));
+    return storage.counts.size(client).bytes()
+        + read(() -> storage.retention.bytesSparedFor(client));
   }
 
   @Override
   public List<JobEvent> history(JobId id) {
-    return stored(id)
+    return cache
+        .claimed(id)
         .map(UnfinishedJob::history)
         .orElseGet(
             () -> read(() -> tables.find(id)).map(JobTables.Stored::history).orElse(List.of()));
@@ -817,19 +641,16 @@ public final class SqlJobJournal implements JobJournal {
 
   @Override
   public Optional<Content> payload(JobId id) {
-    return stored(id).map(UnfinishedJob::payload).or(() -> read(() -> tables.payload(id)));
+    return cache.claimed(id).map(UnfinishedJob::payload).or(() -> read(() -> tables.payload(id)));
   }
 
   @Override
   public Optional<Content> result(JobId id) {
-    // Check the status, because a finished job stays in this map briefly after find() shows its
-    // outcome.
-    if (stored(id).filter(job -> !job.job().status().isFinal()).isPresent()) {
+    if (cache.isUnfinished(id)) {
       return Optional.empty();
     }
-    return finished
-        .find(id)
-        .map(FinishedJobs.Finished::result)
+    return cache
+        .result(id)
         .or(() -> read(() -> tables.result(id)))
         .filter(result -> !ListTypes.isChildren(result.mediaType()));
   }
@@ -840,7 +661,7 @@ public final class SqlJobJournal implements JobJournal {
       return Optional.empty();
     }
     return job.status().isFinal()
-        ? callbacks.status(job.id())
+        ? storage.callbacks.status(job.id())
         : Optional.of(CallbackStatus.WAITING);
   }
 
@@ -853,7 +674,7 @@ public final class SqlJobJournal implements JobJournal {
           List<JobId> shown = isLast ? ids : ids.subList(0, query.limit());
           // Read once, since a job may finish meanwhile and would be in neither map.
           Map<JobId, Job> found = new HashMap<>();
-          shown.forEach(id -> stored(id).ifPresent(job -> found.put(id, job.job())));
+          shown.forEach(id -> cache.claimed(id).ifPresent(job -> found.put(id, job.job())));
           found.putAll(
               tables.findAll(shown.stream().filter(id -> !found.containsKey(id)).toList()));
           // A job that changed since its id was read may not meet the conditions any more.
@@ -875,18 +696,18 @@ public final class SqlJobJournal implements JobJournal {
         id ->
             read(() -> tables.findAll(List.of(id))).values().stream()
                 .filter(job -> job.status().isFinal())
-                .forEach(this::concluded));
+                .forEach(storage::concluded));
   }
 
   /**
    * A damaged job must not continue from the events that are left, since a lost one may be an
    * award.
    */
-  private List<JobEvent> endDamaged(JobId id, JobTables.Fault fault) {
-    Instant now = clock.instant();
+  List<JobEvent> endDamaged(JobId id, JobTables.Fault fault) {
+    Instant now = storage.clock.instant();
     Write end =
         batch -> {
-          lease.fence(batch);
+          storage.lease.fence(batch);
           tables.markDamaged(batch, id, fault, now);
         };
     JournalFailures.await(writer.submit(end), WRITE_LIMIT);
@@ -896,40 +717,19 @@ public final class SqlJobJournal implements JobJournal {
           if (job.spec().options().callback() != null) {
             JournalFailures.await(
                 writer.submit(
-                    batch -> callbacks.insert(batch, job.spec(), CallbackStatus.dueAt(now))),
+                    batch ->
+                        storage.callbacks.insert(batch, job.spec(), CallbackStatus.dueAt(now))),
                 WRITE_LIMIT);
           }
-          concluded(job);
+          storage.concluded(job);
         });
     return failed.isPresent() ? history(id) : List.of();
-  }
-
-  /** Evicts a job that was deleted from the database from the cache. */
-  void forget(JobId id) {
-    finished.remove(id);
-  }
-
-  @Override
-  public void own(Ownership ownership) {
-    claims.start(ownership);
-    database.notifications().subscribe(hint -> hinted(hint, ownership));
-    // A fail-over of the database may have taken back outcomes too.
-    writer.onReconnect(
-        () -> {
-          finished.clear();
-          claims.compareSoon();
-        });
-    lease.keep(ownership, claims);
-    queue.start(ownership);
-    if (ownership.takesOver()) {
-      counts.start();
-    }
   }
 
   @Override
   public Health health() {
     Health health = writer.health();
-    return health.works() && lease.isLost()
+    return health.works() && storage.lease.isLost()
         ? new Health(
             StoreTrouble.UNAVAILABLE,
             "this requester has lost its lease: it was silent for too long, or another process"
@@ -939,7 +739,7 @@ public final class SqlJobJournal implements JobJournal {
 
   @Override
   public Queues.Defaults defaultsOf(WorkType type) {
-    return queues.defaultsOf(type);
+    return storage.queues.defaultsOf(type);
   }
 
   @Override
@@ -954,23 +754,16 @@ public final class SqlJobJournal implements JobJournal {
 
   @Override
   public boolean isDurable() {
-    return isDurable;
+    return database.isDurable();
   }
 
-  /** Releases the lease. The database stays open. */
+  @Override
+  public void own(Ownership ownership) {
+    storage.start(ownership);
+  }
+
   @Override
   public void close() {
-    Optional.ofNullable(eraser).ifPresent(SecretEraser::close);
-    Optional.ofNullable(parents).ifPresent(ParentWatch::close);
-    queue.close();
-    counts.close();
-    claims.close();
-    retention.close();
-    lease.close();
-  }
-
-  /** The database of this journal, in which features keep their rows too. */
-  public Database database() {
-    return database;
+    storage.close();
   }
 }

@@ -32,12 +32,12 @@ final class SqlScheduleStore implements ScheduleStore {
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
 
   private final Database database;
-  private final SqlJobJournal journal;
+  private final JobStorage storage;
   private final Statements sql;
 
-  SqlScheduleStore(Database database, SqlJobJournal journal) {
-    this.database = database;
-    this.journal = journal;
+  SqlScheduleStore(JobStorage storage) {
+    this.database = storage.database();
+    this.storage = storage;
     this.sql = new Statements(SqlScheduleStore.class, "schedules.sql", database.dialect());
   }
 
@@ -76,7 +76,7 @@ final class SqlScheduleStore implements ScheduleStore {
             pause(id, isPaused, next).addTo(batch);
           }
         });
-    journal.wake();
+    storage.wake();
   }
 
   @Override
@@ -155,7 +155,8 @@ final class SqlScheduleStore implements ScheduleStore {
   }
 
   private boolean enqueueIf(JobEvent.Submitted job, SqlJobJournal.Condition condition) {
-    return JournalFailures.await(journal.enqueueIf(job, null, condition), WRITE_LIMIT).isPresent();
+    return JournalFailures.await(storage.jobs().enqueueIf(job, null, condition), WRITE_LIMIT)
+        .isPresent();
   }
 
   private boolean recordJob(WriteBatch batch, Schedule schedule, JobId job) throws SQLException {

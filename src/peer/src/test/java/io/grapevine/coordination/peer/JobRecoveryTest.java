@@ -25,6 +25,7 @@ import io.grapevine.job.message.Offer;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
+import io.grapevine.storage.jobs.JobStores;
 import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.storage.jobs.StoredJobs;
 import io.grapevine.storage.sql.Database;
@@ -256,7 +257,7 @@ class JobRecoveryTest {
   void jobThatWaitsInADatabaseInMemoryIsCancelledByAStop() {
     try (Database database = Database.open(DatabaseConfig.of(Database.MEMORY));
         SqlJobJournal store =
-            SqlJobJournal.open(
+            JobStores.open(
                 database, CoordinationSamples.SELF, StoredJobs.CONFIG, InstantSource.system())) {
       PeerFixture bench = start(Duration.ZERO, s -> s.journal(store));
       Job job = bench.submit("hello");

@@ -1,5 +1,6 @@
 package io.grapevine.coordination.peer;
 
+import static io.grapevine.storage.jobs.JobStores.storageOf;
 import static io.grapevine.testing.CoordinationSamples.ECHO;
 import static io.grapevine.testing.CoordinationSamples.content;
 import static io.grapevine.testing.CoordinationSamples.peer;
@@ -51,6 +52,7 @@ import io.grapevine.scheduler.SchedulerEffect.Dial;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.scheduler.queue.JobQueueLimits;
+import io.grapevine.storage.jobs.JobStores;
 import io.grapevine.storage.jobs.JournalConfig;
 import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.storage.jobs.StoredJobs;
@@ -338,7 +340,7 @@ abstract class ScheduledJobsContract {
     JobId job = requester.submit(at(HOUR));
     requester.stop();
     try (Database database = database();
-        SqlJobJournal journal = SqlJobJournal.open(database, peer(2), StoredJobs.CONFIG, clock)) {
+        SqlJobJournal journal = JobStores.open(database, peer(2), StoredJobs.CONFIG, clock)) {
       journal.own(new IdleOwner());
       journal.requestCancellations(List.of(new SchedulerEvent.CancelRequested(job, "no need")));
       await(() -> journal.queue().waitOf(job).isEmpty());
@@ -1155,7 +1157,7 @@ abstract class ScheduledJobsContract {
     private Requester(PeerId id, Duration lease) {
       this.id = id;
       journal =
-          SqlJobJournal.open(
+          JobStores.open(
               database, id, new JournalConfig(YEAR.multipliedBy(9), 1_000, 1 << 20, lease), clock);
       FakeNetwork network = new FakeNetwork(id);
       network.onSend(sent -> answers(sent).forEach(network.events()::schedulerEvent));
@@ -1165,8 +1167,8 @@ abstract class ScheduledJobsContract {
               bounds,
               setup -> setup.journal(journal).clock(clock.monotonic()).random(new SecureRandom()));
       peer = fixture.peer;
-      journal.tendParents(peer.childPolicy(ScheduleGuard.NONE), PeerSettings.spool());
-      schedules = new Schedules(journal.schedules(), peer, clock);
+      storageOf(journal).tendParents(peer.childPolicy(ScheduleGuard.NONE), PeerSettings.spool());
+      schedules = new Schedules(storageOf(journal).schedules(), peer, clock);
     }
 
     private void countMails(Object sent) {

@@ -53,8 +53,7 @@ class BrokenConnectionTest {
             32_768,
             128L << 20);
     database = Database.open(config, unreliable::around);
-    journal =
-        SqlJobJournal.open(database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system());
+    journal = JobStores.open(database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system());
   }
 
   @AfterEach

@@ -41,7 +41,7 @@ class CrashTest {
       acknowledged.addAll(runAndKill(url, crash));
       try (Database database = Database.open(DatabaseConfig.of(url));
           SqlJobJournal journal =
-              SqlJobJournal.open(
+              JobStores.open(
                   database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system())) {
         check(journal, acknowledged);
       }

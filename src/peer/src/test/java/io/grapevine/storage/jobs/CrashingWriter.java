@@ -21,7 +21,7 @@ final class CrashingWriter {
   public static void main(String... arguments) throws InterruptedException {
     Database database = Database.open(DatabaseConfig.of(arguments[0]));
     SqlJobJournal journal =
-        SqlJobJournal.open(database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system());
+        JobStores.open(database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system());
     AtomicInteger numbers = new AtomicInteger(Integer.parseInt(arguments[1]) * JOBS_PER_ROUND);
     Thread last = Thread.currentThread();
     for (int i = 0; i < THREADS; i++) {

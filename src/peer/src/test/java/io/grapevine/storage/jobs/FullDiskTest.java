@@ -38,8 +38,7 @@ class FullDiskTest {
         Database.open(
             DatabaseConfig.of("jdbc:sqlite:" + directory.resolve("store.db")),
             real -> () -> limited(real.connect()));
-    journal =
-        SqlJobJournal.open(database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system());
+    journal = JobStores.open(database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system());
   }
 
   @AfterEach

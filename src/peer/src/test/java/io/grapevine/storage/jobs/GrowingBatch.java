@@ -34,7 +34,7 @@ public final class GrowingBatch implements AutoCloseable {
   private final Database database = Database.open(DatabaseConfig.of("memory"));
   private final InstantSource clock = InstantSource.fixed(JobSamples.START);
   private final SqlJobJournal journal =
-      SqlJobJournal.open(database, StoredJobs.SELF, StoredJobs.CONFIG, clock);
+      JobStores.open(database, StoredJobs.SELF, StoredJobs.CONFIG, clock);
   private final List<JobSpec> items = new ArrayList<>();
   private final Parent.Context context;
 

@@ -1,5 +1,6 @@
 package io.grapevine.storage.jobs;
 
+import static io.grapevine.storage.jobs.JobStores.storageOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -108,12 +109,12 @@ abstract class JobTreesContract {
   void start() throws IOException {
     database = Database.open(DatabaseConfig.of(url()));
     journal =
-        SqlJobJournal.open(
+        JobStores.open(
             database,
             identity.peerId(),
             new JournalConfig(Duration.ofDays(1), 1_000, 1 << 28, PATIENCE),
             InstantSource.system());
-    journal.eraseSecrets(catalog);
+    storageOf(journal).eraseSecrets(catalog);
     Map<WorkType, Integer> slots = Map.of(SPLIT, 1, ECHO, 8, LOGIN, 1);
     peer =
         TestPeer.of(
@@ -171,14 +172,14 @@ abstract class JobTreesContract {
   @Test
   void restartAfterEveryCommitMakesEachChildAndTheLastStepOnce() throws IOException {
     int count = Parent.PORTION + 1;
-    journal.queues().setPaused(ECHO, true);
+    storageOf(journal).queues().setPaused(ECHO, true);
     JobId parent = waiting(split(echoes(count) + LAST));
     for (int made : List.of(0, Parent.PORTION, count)) {
       commitOnce(parent);
       restart();
       assertThat(rows("children")).isEqualTo(made);
     }
-    journal.queues().setPaused(ECHO, false);
+    storageOf(journal).queues().setPaused(ECHO, false);
     await(() -> rows("jobs WHERE outcome IS NOT NULL") == count);
     commitOnce(parent);
     restart();
@@ -277,7 +278,7 @@ abstract class JobTreesContract {
   @Test
   void parentHoldsItsKeyButNoSlotAndItsWebhookAndSuccessorWait() {
     tend();
-    journal.queues().setPaused(ECHO, true);
+    storageOf(journal).queues().setPaused(ECHO, true);
     Concurrency key = new Concurrency("key", 1);
     JobId parent =
         waiting(
@@ -298,7 +299,7 @@ abstract class JobTreesContract {
     assertThat(journal.result(parent)).isEmpty();
     assertThat(rows("callbacks")).isZero();
 
-    journal.queues().setPaused(ECHO, false);
+    storageOf(journal).queues().setPaused(ECHO, false);
     assertResult(rival, "[]");
     assertResult(successor, "[]");
     assertThat(rows("callbacks")).isOne();
@@ -308,12 +309,12 @@ abstract class JobTreesContract {
   void parentFailsOnceAllHaveEndedWithTheFirstRealError() {
     tend();
     failing.add("2");
-    journal.queues().setPaused(ECHO, true);
+    storageOf(journal).queues().setPaused(ECHO, true);
     JobId parent = split(UNSERVED + echoes(2) + LAST);
     await(() -> children(parent).size() == 3);
     peer.coordination.cancel(children(parent).getFirst().id(), "enough");
     await(() -> peer.counts(parent).failed() == 1);
-    journal.queues().setPaused(ECHO, false);
+    storageOf(journal).queues().setPaused(ECHO, false);
 
     assertThat(failure(parent).detail()).startsWith("2 is broken").contains("2 of 3 children");
     assertThat(children(parent)).hasSize(3);
@@ -370,8 +371,8 @@ abstract class JobTreesContract {
 
   @Test
   void parentPublishesOneOutcomeWithTheReceiptForItsListAndEachJobEarnsOnce() throws IOException {
-    journal.queues().setReward(SPLIT, 100);
-    journal.queues().setReward(ECHO, 1);
+    storageOf(journal).queues().setReward(SPLIT, 100);
+    storageOf(journal).queues().setReward(ECHO, 1);
     restart();
     tend();
     JobId parent = split(echoes(2));
@@ -381,7 +382,8 @@ abstract class JobTreesContract {
         .filteredOn(outcome -> outcome.job().equals(parent))
         .extracting(outcome -> requireNonNull(outcome.receipt()).usage().resultSize())
         .containsExactly((long) echoes(2).length());
-    assertThat(journal.queues().rewards(WorkRole.REQUESTER)).isEqualTo(Map.of(peer.id(), 102L));
+    assertThat(storageOf(journal).queues().rewards(WorkRole.REQUESTER))
+        .isEqualTo(Map.of(peer.id(), 102L));
   }
 
   @Test
@@ -508,7 +510,7 @@ abstract class JobTreesContract {
 
   /** Until this is called, a parent takes a turn only when the test says so. */
   void tend() {
-    journal.tendParents(policy(), PeerSettings.spool());
+    storageOf(journal).tendParents(policy(), PeerSettings.spool());
   }
 
   private ChildPolicy policy() {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class MemoryJobJournalTest extends JobJournalContract {
   private final Database database = Database.open(DatabaseConfig.of(Database.MEMORY));
   private final JobJournal opened =
-      SqlJobJournal.open(database, SELF, StoredJobs.CONFIG, InstantSource.system());
+      JobStores.open(database, SELF, StoredJobs.CONFIG, InstantSource.system());
 
   @Override
   protected JobJournal journal() {

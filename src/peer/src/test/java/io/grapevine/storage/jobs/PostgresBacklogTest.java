@@ -316,7 +316,7 @@ class PostgresBacklogTest {
     JobEvent.Submitted job = StoredJobs.submitted(2, "bob", options -> options);
     long lane = Lanes.of(job.spec());
     Content result = JobSamples.content("done");
-    try (SqlJobJournal journal = SqlJobJournal.open(database, SELF, config, clock)) {
+    try (SqlJobJournal journal = JobStores.open(database, SELF, config, clock)) {
       RecordingOwner owner = new RecordingOwner();
       journal.enqueue(job, null).join();
       journal.own(owner);

@@ -1,5 +1,6 @@
 package io.grapevine.storage.jobs;
 
+import static io.grapevine.storage.jobs.JobStores.storageOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -50,7 +51,7 @@ class PostgresJobJournalTest extends SqlJobJournalContract {
         Statement snapshot = backup.createStatement();
         Database database = Database.open(DatabaseConfig.of(url).inSchema("backed_up"));
         SqlJobJournal journal =
-            SqlJobJournal.open(
+            JobStores.open(
                 database,
                 StoredJobs.SELF,
                 StoredJobs.CONFIG,
@@ -87,7 +88,7 @@ class PostgresJobJournalTest extends SqlJobJournalContract {
 
   @Test
   void uniqueKeysInOppositeOrdersDoNotDeadlock() {
-    Database one = reopened().database();
+    Database one = storageOf(reopened()).database();
     JobTables tables = new JobTables(StoredJobs.SELF, one, InstantSource.system());
     var waiters =
         one.reads()
@@ -133,7 +134,7 @@ class PostgresJobJournalTest extends SqlJobJournalContract {
   void jobWhoseWriteIsRejectedFailsWithAReason() {
     SqlJobJournal journal = reopened();
     journal.admit(StoredJobs.submitted(1), null, null).join();
-    journal
+    storageOf(journal)
         .database()
         .writer()
         .submit(

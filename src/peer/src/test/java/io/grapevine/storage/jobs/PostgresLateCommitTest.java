@@ -48,8 +48,7 @@ class PostgresLateCommitTest {
         new DatabaseConfig(url, null, null, null, 4, Duration.ZERO, 32_768, 128L << 20);
     try (Database database = Database.open(config, this::cut);
         SqlJobJournal journal =
-            SqlJobJournal.open(
-                database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system())) {
+            JobStores.open(database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system())) {
       cuts = true;
       assertThatThrownBy(() -> journal.admit(submitted(1), null, null).join())
           .hasCauseInstanceOf(JournalException.class);

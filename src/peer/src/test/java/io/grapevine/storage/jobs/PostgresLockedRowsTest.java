@@ -46,7 +46,7 @@ class PostgresLockedRowsTest {
   void open() throws SQLException {
     String url = TestPostgres.freshUrl();
     database = Database.open(DatabaseConfig.of(url));
-    journal = SqlJobJournal.open(database, SELF, StoredJobs.CONFIG, CLOCK);
+    journal = JobStores.open(database, SELF, StoredJobs.CONFIG, CLOCK);
     tables = new JobTables(SELF, database, CLOCK);
     operator = DriverManager.getConnection(url);
     operator.setAutoCommit(false);

@@ -41,7 +41,7 @@ class PostgresOutageTest {
     JournalConfig bounds = new JournalConfig(Duration.ofDays(9_999), 1_000, 1 << 20, LEASE);
     try (Database database = Database.open(config);
         SqlJobJournal journal =
-            SqlJobJournal.open(database, StoredJobs.SELF, bounds, InstantSource.system())) {
+            JobStores.open(database, StoredJobs.SELF, bounds, InstantSource.system())) {
       journal.own(new Unconcerned());
       journal.admit(submitted(1), null, null).join();
       journal.admit(submitted(2), null, null).join();

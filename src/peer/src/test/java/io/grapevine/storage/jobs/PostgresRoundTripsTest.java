@@ -66,7 +66,7 @@ class PostgresRoundTripsTest {
             Database.open(
                 DatabaseConfig.of(TestPostgres.freshUrl()),
                 real -> () -> counting(Connection.class, real.connect()));
-        SqlJobJournal journal = SqlJobJournal.open(database, SELF, StoredJobs.CONFIG, CLOCK)) {
+        SqlJobJournal journal = JobStores.open(database, SELF, StoredJobs.CONFIG, CLOCK)) {
       finishPredecessors(journal);
       if (kind == Kind.ARRIVALS) {
         Digest request = Digest.of(new byte[1]);

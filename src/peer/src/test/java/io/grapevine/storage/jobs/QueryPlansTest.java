@@ -128,8 +128,7 @@ class QueryPlansTest {
   }
 
   private static void runRetention(Database database, JobTables tables) {
-    try (SqlJobJournal journal =
-        SqlJobJournal.open(database, SELF, CONFIG, InstantSource.system())) {
+    try (SqlJobJournal journal = JobStores.open(database, SELF, CONFIG, InstantSource.system())) {
       for (int number = 1; number <= 2; number++) {
         journal.admit(StoredJobs.inBatch(number, 1), null, null).join();
         journal.append(StoredJobs.refused(number), null).join();

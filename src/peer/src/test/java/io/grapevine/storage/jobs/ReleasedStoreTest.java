@@ -1,5 +1,6 @@
 package io.grapevine.storage.jobs;
 
+import static io.grapevine.storage.jobs.JobStores.storageOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -53,9 +54,9 @@ class ReleasedStoreTest {
       assertThat(journal.result(JobSamples.job(1))).contains(RESULT);
       assertThat(journal.history(JobSamples.job(5)))
           .containsSequence(StoredJobs.rewarded(5, RESULT, 7));
-      assertThat(journal.queues().rewards(WorkRole.WORKER))
+      assertThat(storageOf(journal).queues().rewards(WorkRole.WORKER))
           .isEqualTo(Map.of(JobSamples.peer(5), 7L));
-      assertThat(journal.queues().all().values())
+      assertThat(storageOf(journal).queues().all().values())
           .extracting(Queues.State::reward)
           .containsExactly(7L);
       assertThat(journal.unfinished()).containsExactly(List.of(StoredJobs.submitted(2), award(2)));
@@ -67,7 +68,8 @@ class ReleasedStoreTest {
                   .query(Long.class)
                   .single())
           .isEqualTo(Lanes.of(WAITING.spec()));
-      assertThat(journal.schedules().find(NIGHTLY).orElseThrow().definition()).isNotNull();
+      assertThat(storageOf(journal).schedules().find(NIGHTLY).orElseThrow().definition())
+          .isNotNull();
     }
   }
 
@@ -76,7 +78,7 @@ class ReleasedStoreTest {
   }
 
   private static SqlJobJournal open(Database database) {
-    return SqlJobJournal.open(
+    return JobStores.open(
         database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.fixed(JobSamples.START));
   }
 
@@ -88,12 +90,12 @@ class ReleasedStoreTest {
       for (JobEvent event : StoredJobs.success(1, RESULT)) {
         journal.append(event, event instanceof JobEvent.Concluded ? RESULT : null).join();
       }
-      journal.queues().setReward(JobSamples.ECHO, 7);
+      storageOf(journal).queues().setReward(JobSamples.ECHO, 7);
       journal.admit(StoredJobs.submitted(5), null, award(5)).join();
       journal.appendAll(StoredJobs.rewarded(5, RESULT, 7), RESULT).join();
       journal.admit(StoredJobs.submitted(2), null, award(2)).join();
       journal.enqueue(WAITING, null).join();
-      journal
+      storageOf(journal)
           .schedules()
           .put(
               NIGHTLY,

@@ -1,5 +1,6 @@
 package io.grapevine.storage.jobs;
 
+import static io.grapevine.storage.jobs.JobStores.storageOf;
 import static io.grapevine.storage.jobs.StoredJobs.refused;
 import static io.grapevine.storage.jobs.StoredJobs.submitted;
 import static io.grapevine.testing.JobSamples.START;
@@ -52,8 +53,7 @@ abstract class RetentionTest {
   @BeforeEach
   void open() {
     database = Database.open(DatabaseConfig.of(url()));
-    journal =
-        SqlJobJournal.open(database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system());
+    journal = JobStores.open(database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system());
   }
 
   abstract String url();
@@ -126,7 +126,8 @@ abstract class RetentionTest {
     journal.appendAll(StoredJobs.rewarded(1, result, 5), result).join();
 
     assertThat(apply(KEEP_NONE, after(LONG))).containsExactly(job(1));
-    assertThat(journal.queues().rewards(WorkRole.WORKER)).isEqualTo(Map.of(JobSamples.peer(1), 5L));
+    assertThat(storageOf(journal).queues().rewards(WorkRole.WORKER))
+        .isEqualTo(Map.of(JobSamples.peer(1), 5L));
   }
 
   @Test
@@ -158,8 +159,9 @@ abstract class RetentionTest {
     assertThat(apply(oneJob)).containsExactly(job(3));
     assertThat(apply(oneJob, muchLater)).containsExactly(job(4));
 
-    CallbackStore.Entry callback = journal.callbacks().pending(Set.of(), Set.of(), 1).getFirst();
-    journal.callbacks().record(callback.with(callback.status().delivered()));
+    CallbackStore.Entry callback =
+        storageOf(journal).callbacks().pending(Set.of(), Set.of(), 1).getFirst();
+    storageOf(journal).callbacks().record(callback.with(callback.status().delivered()));
 
     assertThat(apply(oneJob, muchLater)).containsExactly(job(1));
     assertThat(count("callbacks")).isZero();
@@ -212,7 +214,7 @@ abstract class RetentionTest {
     assertThat(journal.enqueue(submitted(2), other).join())
         .isEqualTo(new Submission.KeyConflict(job(1)));
     assertThat(journal.queue().keys("ada")).isOne();
-    assertThat(journal.queues().all()).isEmpty();
+    assertThat(storageOf(journal).queues().all()).isEmpty();
     assertThat(journal.queue().size("ada").jobs()).isZero();
 
     apply(KEEP_NONE, after(DAY.plusSeconds(1)));

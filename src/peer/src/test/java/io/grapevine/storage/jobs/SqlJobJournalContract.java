@@ -1,5 +1,6 @@
 package io.grapevine.storage.jobs;
 
+import static io.grapevine.storage.jobs.JobStores.storageOf;
 import static io.grapevine.storage.jobs.StoredJobs.CONFIG;
 import static io.grapevine.storage.jobs.StoredJobs.SELF;
 import static io.grapevine.storage.jobs.StoredJobs.submitted;
@@ -69,7 +70,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
     database.ifPresent(Database::close);
     Database opened = Database.open(DatabaseConfig.of(url()));
     database = Optional.of(opened);
-    return SqlJobJournal.open(opened, SELF, CONFIG, InstantSource.system());
+    return JobStores.open(opened, SELF, CONFIG, InstantSource.system());
   }
 
   @AfterEach
@@ -328,7 +329,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
 
   @Test
   void scheduleOfANewerVersionIsNeverDue() {
-    ScheduleStore schedules = reopened().schedules();
+    ScheduleStore schedules = storageOf(reopened()).schedules();
     Instant later = Instant.EPOCH.plusSeconds(120);
     schedules.put(
         new Schedule.Id("often", "ada"),
@@ -410,11 +411,12 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   @Test
   void secretThatACrashHasLeftIsErasedByTheNextStart() {
     SqlJobJournal crashed = reopened();
-    crashed.eraseSecrets(
-        new SecretPayloads(
-            _ -> {
-              throw new IllegalStateException("The process dies before it erases.");
-            }));
+    storageOf(crashed)
+        .eraseSecrets(
+            new SecretPayloads(
+                _ -> {
+                  throw new IllegalStateException("The process dies before it erases.");
+                }));
     crashed.admit(submitted(1), null, null).join();
     crashed.admit(submitted(2), null, null).join();
     crashed.append(StoredJobs.refused(1), null).join();
@@ -422,7 +424,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
     assertThat(restarted.payload(job(1))).contains(submitted(1).spec().payload());
 
     Content hidden = JobSamples.content("hidden");
-    restarted.eraseSecrets(new SecretPayloads(_ -> hidden));
+    storageOf(restarted).eraseSecrets(new SecretPayloads(_ -> hidden));
 
     await()
         .atMost(Duration.ofSeconds(20))

@@ -1,5 +1,6 @@
 package io.grapevine.storage.jobs;
 
+import static io.grapevine.storage.jobs.JobStores.storageOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -55,15 +56,15 @@ class StoreReportsTest {
     try (Database database = Database.open(DatabaseConfig.of(Database.MEMORY));
         SqlJobJournal journal = open(database)) {
       journal.own(new RecordingOwner());
-      journal.queues().setPaused(type, true);
+      storageOf(journal).queues().setPaused(type, true);
       await().until(() -> journal.queue().paused().contains(type));
-      journal.queues().setPaused(type, false);
+      storageOf(journal).queues().setPaused(type, false);
       await().until(() -> journal.queue().paused().isEmpty());
     }
     assertThat(log).containsOnlyOnce("report is paused").containsOnlyOnce("report is resumed");
   }
 
   private static SqlJobJournal open(Database database) {
-    return SqlJobJournal.open(database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system());
+    return JobStores.open(database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system());
   }
 }

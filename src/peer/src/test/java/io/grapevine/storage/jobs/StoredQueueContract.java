@@ -1,5 +1,6 @@
 package io.grapevine.storage.jobs;
 
+import static io.grapevine.storage.jobs.JobStores.storageOf;
 import static io.grapevine.storage.jobs.StoredJobs.SELF;
 import static io.grapevine.storage.jobs.StoredJobs.refused;
 import static io.grapevine.storage.jobs.StoredJobs.submitted;
@@ -71,7 +72,7 @@ abstract class StoredQueueContract {
   @BeforeEach
   void open() {
     database = Database.open(DatabaseConfig.of(url()), unreliable::around);
-    journal = SqlJobJournal.open(database, SELF, StoredJobs.CONFIG, InstantSource.system());
+    journal = JobStores.open(database, SELF, StoredJobs.CONFIG, InstantSource.system());
   }
 
   @AfterEach
@@ -327,9 +328,10 @@ abstract class StoredQueueContract {
     }
 
     assertThat(count("jobs")).isZero();
-    assertThat(journal.queues().rewards(WorkRole.WORKER))
+    assertThat(storageOf(journal).queues().rewards(WorkRole.WORKER))
         .isEqualTo(Map.of(peer(1), 10L, peer(2), 5L));
-    assertThat(journal.queues().rewards(WorkRole.REQUESTER)).isEqualTo(Map.of(SELF, 15L));
+    assertThat(storageOf(journal).queues().rewards(WorkRole.REQUESTER))
+        .isEqualTo(Map.of(SELF, 15L));
   }
 
   @Test
@@ -380,19 +382,19 @@ abstract class StoredQueueContract {
   @Test
   void claimTakesNothingFromAPausedQueue() {
     enqueue(1);
-    journal.queues().setPaused(ECHO, true);
+    storageOf(journal).queues().setPaused(ECHO, true);
 
     assertThat(claim(1).rest()).isEqualTo(Rest.LIMITED);
 
     assertThat(journal.history(job(1))).hasSize(1);
-    journal.queues().setPaused(ECHO, false);
+    storageOf(journal).queues().setPaused(ECHO, false);
     assertThat(awarded(claim(1))).containsExactly(job(1));
   }
 
   @Test
   void claimAwardsAsManyJobsAsTheRateAllows() {
     enqueue(1, 2, 3, 4);
-    journal.queues().setRateLimit(ECHO, new Queues.Rate(3, Duration.ofHours(1)));
+    storageOf(journal).queues().setRateLimit(ECHO, new Queues.Rate(3, Duration.ofHours(1)));
     assertThat(awarded(claim(1))).containsExactly(job(1));
 
     LaneClaim.Result result = claim(3);
@@ -501,7 +503,9 @@ abstract class StoredQueueContract {
   /** Runs only the transaction of a claim, so that no task of the journal competes for the jobs. */
   private LaneClaim.Result run(Claim claim) {
     JobTables tables = new JobTables(SELF, database, InstantSource.system());
-    var lane = new LaneClaim(tables, (SqlQueues) journal.queues(), claim, LaneCursors.Place.START);
+    var lane =
+        new LaneClaim(
+            tables, (SqlQueues) storageOf(journal).queues(), claim, LaneCursors.Place.START);
     return database.writer().call(batch -> lane.run(batch, begin)).join();
   }
 
@@ -573,7 +577,7 @@ abstract class StoredQueueContract {
   void callbackWhoseClaimIsCommittedAgainSpendsOneAttempt(Fault fault) {
     journal.admit(StoredJobs.withCallback(submitted(1), "https://a.example"), null, null).join();
     journal.append(refused(1), null).join();
-    CallbackStore callbacks = journal.callbacks();
+    CallbackStore callbacks = storageOf(journal).callbacks();
     CallbackStore.Entry due = callbacks.pending(Set.of(), Set.of(), 1).getFirst();
     var attempt = due.with(due.status().attempted(Instant.EPOCH, Instant.EPOCH.plusSeconds(30)));
 

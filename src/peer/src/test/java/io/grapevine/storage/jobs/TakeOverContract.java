@@ -1,5 +1,6 @@
 package io.grapevine.storage.jobs;
 
+import static io.grapevine.storage.jobs.JobStores.storageOf;
 import static io.grapevine.storage.jobs.StoredJobs.refused;
 import static io.grapevine.storage.jobs.StoredJobs.submitted;
 import static io.grapevine.testing.JobSamples.content;
@@ -45,8 +46,7 @@ abstract class TakeOverContract {
   private SqlJobJournal requester(int number) {
     Database database = database();
     JournalConfig config = new JournalConfig(Duration.ofDays(9_999), 1_000, 1 << 20, LEASE);
-    SqlJobJournal journal =
-        SqlJobJournal.open(database, peer(number), config, InstantSource.system());
+    SqlJobJournal journal = JobStores.open(database, peer(number), config, InstantSource.system());
     opened.add(journal);
     return journal;
   }
@@ -62,15 +62,14 @@ abstract class TakeOverContract {
   void callbackIsLeftToItsLivingRequesterAndThenClaimedByOneOther() {
     JournalConfig longLease =
         new JournalConfig(Duration.ofDays(9_999), 9, 1 << 20, Duration.ofHours(1));
-    SqlJobJournal owner =
-        SqlJobJournal.open(database(), peer(1), longLease, InstantSource.system());
-    owner.callbacks().onAdded(() -> {});
+    SqlJobJournal owner = JobStores.open(database(), peer(1), longLease, InstantSource.system());
+    storageOf(owner).callbacks().onAdded(() -> {});
     owner
         .admit(StoredJobs.withCallback(submitted(1), "https://A.example:8/x?y"), null, null)
         .join();
     owner.append(refused(1), null).join();
-    CallbackStore one = requester(2).callbacks();
-    CallbackStore other = requester(3).callbacks();
+    CallbackStore one = storageOf(requester(2)).callbacks();
+    CallbackStore other = storageOf(requester(3)).callbacks();
     assertThat(one.pending(Set.of(), Set.of(), 9)).isEmpty();
 
     owner.close();
@@ -93,7 +92,7 @@ abstract class TakeOverContract {
     embedded.admit(StoredJobs.withCallback(submitted(1), "https://a.example"), null, null).join();
     embedded.append(refused(1), null).join();
 
-    CallbackStore other = requester(2).callbacks();
+    CallbackStore other = storageOf(requester(2)).callbacks();
     CallbackStore.Entry due = other.pending(Set.of(), Set.of(), 9).getFirst();
     var attempt = due.with(due.status().attempted(Instant.EPOCH, Instant.EPOCH.plusSeconds(30)));
 
@@ -225,7 +224,8 @@ abstract class TakeOverContract {
     SqlJobJournal staying = requester(2);
     staying.own(successor);
 
-    var owners = staying.database().reads().sql("SELECT peer FROM owners").query(String.class);
+    var owners =
+        storageOf(staying).database().reads().sql("SELECT peer FROM owners").query(String.class);
     await().atMost(PATIENCE).until(owners::list, List.of(peer(2).toString())::equals);
     await()
         .atMost(PATIENCE)

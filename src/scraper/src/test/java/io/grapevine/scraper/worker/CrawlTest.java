@@ -1,5 +1,6 @@
 package io.grapevine.scraper.worker;
 
+import static io.grapevine.storage.jobs.JobStores.storageOf;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -17,6 +18,7 @@ import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.network.Networks;
 import io.grapevine.network.TestPeer;
+import io.grapevine.storage.jobs.JobStores;
 import io.grapevine.storage.jobs.JournalConfig;
 import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.storage.sql.Database;
@@ -219,11 +221,11 @@ class CrawlTest {
 
   private TestPeer requester(Database database) throws IOException {
     SqlJobJournal journal =
-        SqlJobJournal.open(database, identity.peerId(), KEPT, InstantSource.system());
+        JobStores.open(database, identity.peerId(), KEPT, InstantSource.system());
     HandlerCatalog catalog = new HandlerCatalog(List.of(new Site()));
     TestPeer requester =
         TestPeer.of(() -> Networks.own(identity), setup -> setup.journal(journal).catalog(catalog));
-    requester.tendParents(journal);
+    storageOf(requester).tendParents(journal);
     open.add(journal);
     open.add(requester);
     for (TestPeer worker : workers) {

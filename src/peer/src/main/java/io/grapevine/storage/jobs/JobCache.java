@@ -9,20 +9,46 @@ import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches recently finished jobs, because most clients read a job right after it ends. The cache is
- * bounded by count and by bytes.
+ * The jobs that can be read without a query: those that this requester has claimed, and those that
+ * finished last, because most clients read a job right after it ends. The finished ones are bounded
+ * by count and by bytes. Thread-safe.
  */
-final class FinishedJobs {
+final class JobCache {
   private static final int MAX_JOBS = 1_000;
   private static final long MAX_BYTES = 16L << 20;
 
   private final SequencedMap<JobId, Finished> jobs = new LinkedHashMap<>();
+  private final Claims claims;
   private long bytes;
+
+  JobCache(Claims claims) {
+    this.claims = claims;
+  }
+
+  /** A claimed job, provided that its submission is durable. */
+  Optional<UnfinishedJob> claimed(JobId id) {
+    return claims.find(id).filter(UnfinishedJob::isStored);
+  }
+
+  Optional<Job> job(JobId id) {
+    return claimed(id).map(UnfinishedJob::job).or(() -> finished(id).map(Finished::job));
+  }
+
+  /**
+   * Whether the job is known to have no outcome. A claim ends a moment after the outcome is shown.
+   */
+  boolean isUnfinished(JobId id) {
+    return claimed(id).filter(it -> !it.job().status().isFinal()).isPresent();
+  }
+
+  Optional<Content> result(JobId id) {
+    return finished(id).map(Finished::result);
+  }
 
   /**
    * @param job without the bytes of its payload
    */
-  synchronized void add(Job job, @Nullable Content result) {
+  synchronized void addFinished(Job job, @Nullable Content result) {
     Finished finished = new Finished(job, result);
     if (finished.size() > MAX_BYTES) {
       return;
@@ -45,7 +71,7 @@ final class FinishedJobs {
     bytes = 0;
   }
 
-  synchronized Optional<Finished> find(JobId id) {
+  private synchronized Optional<Finished> finished(JobId id) {
     return Optional.ofNullable(jobs.get(id));
   }
 
@@ -53,7 +79,7 @@ final class FinishedJobs {
    * @param job without the bytes of its payload
    * @param result absent if there is none
    */
-  record Finished(Job job, @Nullable Content result) {
+  private record Finished(Job job, @Nullable Content result) {
     private static final int OVERHEAD_BYTES = 1_024;
 
     long size() {

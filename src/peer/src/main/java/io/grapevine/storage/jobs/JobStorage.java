@@ -1,0 +1,246 @@
+package io.grapevine.storage.jobs;
+
+
+import io.grapevine.coordination.CallbackStore;
+import io.grapevine.coordination.ChildPolicy;
+import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.Queues;
+import io.grapevine.coordination.ScheduleStore;
+import io.grapevine.coordination.SharedStore;
+import io.grapevine.coordination.WorkCatalog;
+import io.grapevine.coordination.machine.Spool;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.batch.BatchPlan;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.limits.BoundedMap;
+import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.Notifications;
+import io.grapevine.storage.sql.StoreException;
+import java.time.InstantSource;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates and connects the parts of one requester's store, wakes their background tasks when a job
+ * has changed, and closes them. The jobs themselves are read and written by {@link #jobs()}.
+ * Thread-safe.
+ */
+public final class JobStorage implements AutoCloseable {
+  /** The plans of so many batches are cached. */
+  private static final int MAX_PLANS = 8;
+
+  /** These hints to the other requesters are followed by the id of a job. */
+  static final String DUE_HINT = "due:";
+
+  static final String DELETED_HINT = "deleted:";
+
+  final PeerId self;
+  final InstantSource clock;
+  final JobTables tables;
+  final Lease lease;
+  final QueueCounts counts;
+  final SqlQueues queues;
+  final Claims claims;
+  final JobCache cache;
+  final QueueWatch queue;
+  final SqlJobTrees trees;
+  final Retention retention;
+  final SqlCallbackStore callbacks;
+  final SharedStore shared;
+
+  private final Database database;
+  private final SqlJobJournal jobs;
+  private volatile @Nullable ParentWatch parents;
+  private volatile @Nullable SecretEraser eraser;
+
+  private JobStorage(PeerId self, Database database, JournalConfig config, InstantSource clock) {
+    this.self = self;
+    this.database = database;
+    this.clock = clock;
+    this.tables = new JobTables(self, database, clock);
+    this.lease = new Lease(self, database, config);
+    this.counts = new QueueCounts(tables, database.reads());
+    this.queues = new SqlQueues(database, counts, clock, this::wake);
+    this.claims =
+        new Claims(
+            self,
+            database,
+            tables,
+            lease,
+            queues,
+            clock,
+            (id, fault) -> jobs().endDamaged(id, fault));
+    this.cache = new JobCache(claims);
+    this.queue = new QueueWatch(database, tables, claims, queues, clock, this::wakeParent);
+    this.trees = new SqlJobTrees(database, tables);
+    this.retention = new Retention(database, tables, counts, config, clock, cache::remove);
+    this.callbacks = new SqlCallbackStore(self, database, tables);
+    this.shared = config.mayBeShared() ? new SqlSharedStore(database) : SharedStore.NONE;
+    this.jobs = new SqlJobJournal(this);
+  }
+
+  /**
+   * Opens the storage and begins a new epoch, which fences any other process with the same
+   * identity.
+   *
+   * @throws StoreException if the database does not work
+   */
+  public static JobStorage open(
+      Database database, PeerId self, JournalConfig config, InstantSource clock) {
+    JobStorage storage = new JobStorage(self, database, config, clock);
+    storage.lease.register();
+    storage.retention.start();
+    return storage;
+  }
+
+  /**
+   * Checks that this peer can reach the same workers as the others that use the store now.
+   *
+   * @param networkKeys the fingerprints of this peer's network keys
+   * @throws StoreException if a peer with a current lease has none of them
+   */
+  public void requireOneNetwork(List<String> networkKeys) {
+    if (isShared()) {
+      lease.requireOneNetwork(networkKeys);
+    }
+  }
+
+  /**
+   * Starts erasing secrets from the payloads of finished jobs. The catalog identifies the secrets.
+   */
+  public void eraseSecrets(WorkCatalog catalog) {
+    eraser = SecretEraser.start(database, tables, catalog);
+  }
+
+  /** Starts making the children of parents, and ending those parents. Only a requester does. */
+  public void tendParents(ChildPolicy policy, Spool spool) {
+    Map<JobId, BatchPlan> plans = Collections.synchronizedMap(new BoundedMap<>(MAX_PLANS));
+    ParentWatch watch =
+        new ParentWatch(new Parent.Context(self, this, tables, trees, policy, spool, clock, plans));
+    parents = watch;
+    watch.start();
+  }
+
+  /** The jobs of this store. */
+  public SqlJobJournal jobs() {
+    return jobs;
+  }
+
+  /** The queues of this store. */
+  public Queues queues() {
+    return queues;
+  }
+
+  /** The callbacks of the jobs that have ended. */
+  public CallbackStore callbacks() {
+    return callbacks;
+  }
+
+  /** The schedules of this store. */
+  public ScheduleStore schedules() {
+    return new SqlScheduleStore(this);
+  }
+
+  /** The database of this storage, in which features keep their rows too. */
+  public Database database() {
+    return database;
+  }
+
+  /** Starts claiming jobs, and keeps the lease. */
+  void start(JobJournal.Ownership ownership) {
+    claims.start(ownership);
+    database.notifications().subscribe(hint -> hinted(hint, ownership));
+    // A fail-over of the database may have taken back outcomes too.
+    database
+        .writer()
+        .onReconnect(
+            () -> {
+              cache.clear();
+              claims.compareSoon();
+            });
+    lease.keep(ownership, claims);
+    queue.start(ownership);
+    if (ownership.takesOver()) {
+      counts.start();
+    }
+  }
+
+  private void hinted(String hint, JobJournal.Ownership ownership) {
+    if (hint.startsWith(DUE_HINT)) {
+      JobId.parse(hint.substring(DUE_HINT.length()))
+          .map(SchedulerEvent.RunRequested::new)
+          .ifPresent(ownership::report);
+    } else if (hint.startsWith(DELETED_HINT)) {
+      JobId.parse(hint.substring(DELETED_HINT.length())).ifPresent(cache::remove);
+    } else if (hint.equals(Notifications.GAP)) {
+      cache.clear();
+    }
+  }
+
+  /** Lets all requesters look at the store at once. */
+  void wake() {
+    wakeParent(null);
+    queue.wake();
+  }
+
+  void wakeParent(@Nullable JobId parent) {
+    Optional.ofNullable(parents).ifPresent(it -> it.wake(parent));
+  }
+
+  void stored(JobSpec job, boolean needsPromotion) {
+    counts.changed(job, 1);
+    waits(needsPromotion);
+    announce(job.id());
+  }
+
+  /** A job has entered the queue. The own scheduler knows of one that only needs a worker. */
+  void waits(boolean needsPromotion) {
+    if (needsPromotion) {
+      queue.wake();
+    } else {
+      queue.wakeOthers();
+    }
+  }
+
+  /** Tells the other requesters on this store that the history of a job has grown. */
+  void announce(JobId job) {
+    database.notifications().publish(job.toString());
+  }
+
+  /** Notifies those who wait for the end of a job that its outcome is committed. */
+  void concluded(Job job) {
+    Optional.ofNullable(job.spec().parent()).ifPresent(this::wakeParent);
+    queue.concluded(job.spec());
+    counts.changed(job.spec(), -1);
+    Optional.ofNullable(eraser).ifPresent(it -> it.finished(job.spec()));
+    if (job.spec().options().callback() != null) {
+      callbacks.added();
+    }
+  }
+
+  boolean hasSecrets(JobSpec job) {
+    return eraser != null && eraser.mayHaveSecrets(job);
+  }
+
+  boolean isShared() {
+    return shared instanceof SqlSharedStore;
+  }
+
+  /** Releases the lease. The database stays open. */
+  @Override
+  public void close() {
+    Optional.ofNullable(eraser).ifPresent(SecretEraser::close);
+    Optional.ofNullable(parents).ifPresent(ParentWatch::close);
+    queue.close();
+    counts.close();
+    claims.close();
+    retention.close();
+    lease.close();
+  }
+}
