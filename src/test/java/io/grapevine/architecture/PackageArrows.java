@@ -152,7 +152,7 @@ class PackageArrows {
           .that()
           .resideInAPackage(named("coordination"))
           .and()
-          .resideOutsideOfPackage(named("coordination.journal"))
+          .resideOutsideOfPackage(named("coordination.store"))
           .and()
           .haveNameNotMatching(".*[.](ChildList|JoinedResults)([$].*)?")
           .should()

@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.grapevine.cli.FakeTerminal;
-import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
@@ -118,7 +118,7 @@ public abstract class PageFixture {
     assertThat(browser.complaints()).isEmpty();
   }
 
-  /** Writes a job that is over into the journal of the laptop, as if studio had done it. */
+  /** Writes a job that is over into the store of the laptop, as if studio had done it. */
   static JobId end(String type, Map<String, String> labels, Content result, Instant at) {
     return ending(type, labels, result, at).join();
   }
@@ -154,10 +154,10 @@ public abstract class PageFixture {
             attempt, peer.peerId(), worker, result.digest(), usage, Bytes.wrap(new byte[0]));
     Outcome outcome =
         new Outcome(id, spec.type(), JobStatus.SUCCEEDED, peer.peerId(), worker, 1, null, receipt);
-    JobJournal journal = peer.journal();
+    JobStore store = peer.store();
     return CompletableFuture.allOf(
-            journal.admit(new JobEvent.Submitted(id, at, spec, peer.peerId()), null, null),
-            journal.append(new JobEvent.Concluded(id, at.plusSeconds(1), outcome), result))
+            store.admit(new JobEvent.Submitted(id, at, spec, peer.peerId()), null, null),
+            store.append(new JobEvent.Concluded(id, at.plusSeconds(1), outcome), result))
         .thenApply(_ -> id);
   }
 

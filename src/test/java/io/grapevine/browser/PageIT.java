@@ -16,8 +16,8 @@ import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.membership.Invitation;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.membership.Rights;
+import io.grapevine.network.membership.JoinClient;
 import io.grapevine.network.membership.MembershipFile;
-import io.grapevine.network.membership.Newcomer;
 import io.grapevine.starter.Peer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -524,7 +524,7 @@ class PageIT extends PageFixture {
   void removedMachineIsNoMemberAnyMore(@TempDir Path folder) throws Exception {
     KeyPair phone = KeyPair.generate(new SecureRandom());
     Invitation invitation = peer("laptop").getBean(NetworkMembers.class).invite(Rights.FULL);
-    Newcomer.join(invitation, phone, new MembershipFile(folder.resolve("network.keys")));
+    JoinClient.join(invitation, phone, new MembershipFile(folder.resolve("network.keys")));
     PeerNames names = peer("laptop").getBean(PeerNames.class);
     names.heard(phone.peerId(), "stolen-phone", null);
     browser.open(page("laptop") + "#/add");

@@ -101,7 +101,7 @@ class PageListsIT extends PageFixture {
     browser.see("4 items: 2 succeeded, 2 failed");
     browser.see("show=vine");
     JobQuery latest = JobQuery.of(new JobQuery.Scope.Batches(), null, 1);
-    assertThat(peer("attic-nas").getBean(Peer.class).coordination().journal().list(latest).jobs())
+    assertThat(peer("attic-nas").getBean(Peer.class).coordination().store().list(latest).jobs())
         .map(retried -> retried.spec().options())
         .allMatch(options -> Duration.ofSeconds(77).equals(options.attemptTimeout()))
         .flatExtracting(JobOptions::readers)

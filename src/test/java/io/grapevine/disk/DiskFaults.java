@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.membership.Rights;
+import io.grapevine.network.membership.JoinClient;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
-import io.grapevine.network.membership.Newcomer;
 import io.grapevine.starter.Peer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -84,7 +84,7 @@ public final class DiskFaults implements AutoCloseable {
     Membership.found(KeyFile.loadOrCreate(first), MembershipFile.beside(first));
     requester.start(worker);
     Path second = worker.data().resolve("peer.key");
-    Newcomer.join(
+    JoinClient.join(
         requester.bean(NetworkMembers.class).invite(Rights.FULL),
         KeyFile.loadOrCreate(second),
         MembershipFile.beside(second));

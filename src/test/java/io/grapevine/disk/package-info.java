@@ -1,5 +1,5 @@
 /**
- * Whole peers, with the real journal, on disks that are slow, full, failing, or lose power.
+ * Whole peers, with the real store, on disks that are slow, full, failing, or lose power.
  *
  * <p>{@link io.grapevine.disk.FaultyDisk} mounts a file system in memory through FUSE, so that the
  * faults also reach SQLite's native code. It counts the <em>steps</em> that change something, and a

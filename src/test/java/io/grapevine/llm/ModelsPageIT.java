@@ -104,7 +104,7 @@ class ModelsPageIT extends PageFixture {
 
   private static JobSpec shownJob() {
     JobId id = JobId.parse(browser.address().replaceFirst(".*/", "")).orElseThrow();
-    return laptop().coordination().journal().find(id).orElseThrow().spec();
+    return laptop().coordination().store().find(id).orElseThrow().spec();
   }
 
   private static Peer laptop() {

@@ -17,7 +17,7 @@ import static io.grapevine.testing.JobSamples.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.PeerNames;
-import io.grapevine.coordination.journal.EventCodec;
+import io.grapevine.coordination.store.EventCodec;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
@@ -195,7 +195,7 @@ class SixStepsTest {
   }
 
   private List<JobEvent> history(int number) {
-    return Objects.requireNonNull(fixture.journal.get(job(number)));
+    return Objects.requireNonNull(fixture.store.get(job(number)));
   }
 
   private List<JobEventView> events(int number) {

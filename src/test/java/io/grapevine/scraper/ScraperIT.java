@@ -125,13 +125,12 @@ class ScraperIT {
         .doesNotContain("hush");
     JobId job = JobId.parse(id).orElseThrow();
     List<JobId> children =
-        peer.journal().trees().endedAfter(job, 0).stream().map(JobTrees.Ended::job).toList();
+        peer.store().trees().endedAfter(job, 0).stream().map(JobTrees.Ended::job).toList();
     assertThat(children).hasSize(path.equals("jobs") ? 0 : 1);
     for (JobId stored : Stream.concat(Stream.of(job), children.stream()).toList()) {
       await()
           .atMost(Duration.ofMinutes(1))
-          .until(
-              () -> !peer.journal().payload(stored).orElseThrow().bytes().text().contains("hush"));
+          .until(() -> !peer.store().payload(stored).orElseThrow().bytes().text().contains("hush"));
     }
     assertThat(get(path.split("\\?", -1)[0] + "/" + id + "/" + result, ANN).body())
         .contains("\"title\":\"Grapevine\"");

@@ -9,10 +9,10 @@ import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.membership.Rights;
+import io.grapevine.network.membership.JoinClient;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
-import io.grapevine.network.membership.Newcomer;
-import io.grapevine.rest.Contract;
+import io.grapevine.rest.ContractSchemas;
 import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.Peer;
 import io.grapevine.testing.DocumentedCode;
@@ -69,7 +69,7 @@ class JobEndIT {
     Membership.found(
         KeyFile.loadOrCreate(keyFile("first")), MembershipFile.beside(keyFile("first")));
     start("first");
-    Newcomer.join(
+    JoinClient.join(
         context("first").getBean(NetworkMembers.class).invite(Rights.FULL),
         KeyFile.loadOrCreate(keyFile("second")),
         MembershipFile.beside(keyFile("second")));
@@ -109,7 +109,8 @@ class JobEndIT {
         JsonNode message = request.json();
         assertThat(message.path("type").asString() + " " + message.at("/data/status").asString())
             .isEqualTo(expected.get(request.id()));
-        assertThat(Contract.schema("CallbackMessage").check(message)).isEmpty();
+        assertThat(ContractSchemas.ofContract().errors("CallbackMessage", message.toString()))
+            .isEmpty();
         assertThat(request.isSignedWith(secret("second", "ann"))).isTrue();
         assertThat(request.isSignedWith(secret("second", "bob"))).isFalse();
       }

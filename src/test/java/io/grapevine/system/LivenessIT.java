@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.job.WorkType;
-import io.grapevine.job.message.Variant;
+import io.grapevine.job.message.Subtype;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.service.GrapevineService;
@@ -42,7 +42,7 @@ class LivenessIT {
   @LocalServerPort private int port;
   @Autowired private BreakingHandler handler;
 
-  /** The event loop asks each handler for its variants once a second. */
+  /** The event loop asks each handler for its subtypes once a second. */
   static final class BreakingHandler implements ReadinessReporter {
     final AtomicBoolean isBroken = new AtomicBoolean();
 
@@ -52,7 +52,7 @@ class LivenessIT {
     }
 
     @Override
-    public List<Variant> variants() {
+    public List<Subtype> subtypes() {
       if (isBroken.getAndSet(false)) {
         throw new NoClassDefFoundError("broken on purpose");
       }

@@ -23,9 +23,9 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.Invitation;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.membership.Rights;
+import io.grapevine.network.membership.JoinClient;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
-import io.grapevine.network.membership.Newcomer;
 import io.grapevine.rest.access.KeyProofs;
 import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.Peer;
@@ -108,7 +108,7 @@ class WhoMayIT {
             "--grapevine.roles=requester",
             "--grapevine.access.open-models=true");
     Invitation invitation = laptop.getBean(NetworkMembers.class).invite(Rights.FULL);
-    Newcomer.join(invitation, identity("nas"), MembershipFile.beside(keyFile("nas")));
+    JoinClient.join(invitation, identity("nas"), MembershipFile.beside(keyFile("nas")));
     nas =
         start(
             "nas",

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.JournalReader;
+import io.grapevine.coordination.JobReader;
 import io.grapevine.job.AwardToken;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -14,9 +14,9 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.llm.api.UsageStore;
+import io.grapevine.storage.jobs.JobStoreConfig;
 import io.grapevine.storage.jobs.JobStores;
-import io.grapevine.storage.jobs.JournalConfig;
-import io.grapevine.storage.jobs.SqlJobJournal;
+import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestPostgres;
@@ -301,7 +301,7 @@ class PostgresReplicasIT {
   /** The token of a job's award as a number, in hexadecimal and in Base64. */
   private String[] spellingsOfToken(String job) {
     AwardToken token =
-        peers.bean("a", JournalReader.class).history(new JobId(UUID.fromString(job))).stream()
+        peers.bean("a", JobReader.class).history(new JobId(UUID.fromString(job))).stream()
             .filter(JobEvent.Awarded.class::isInstance)
             .map(event -> ((JobEvent.Awarded) event).token())
             .findFirst()
@@ -429,14 +429,14 @@ class PostgresReplicasIT {
     JobOptions options = JobSamples.OPTIONS.toBuilder().timeout(Duration.ofHours(1)).build();
     JobSpec spec =
         new JobSpec(id, new WorkType("unserved"), JobSamples.content("1"), options, null, "ann");
-    JournalConfig config =
-        new JournalConfig(Duration.ofDays(1), 1_000, 1 << 20, Duration.ofSeconds(1));
-    SqlJobJournal journal;
+    JobStoreConfig config =
+        new JobStoreConfig(Duration.ofDays(1), 1_000, 1 << 20, Duration.ofSeconds(1));
+    SqlJobStore jobStore;
     try (Database store = Database.open(DatabaseConfig.of(database))) {
-      journal = JobStores.open(store, dead, config, InstantSource.system());
-      journal.admit(new JobEvent.Submitted(id, now, spec, dead), null, null).join();
+      jobStore = JobStores.open(store, dead, config, InstantSource.system());
+      jobStore.admit(new JobEvent.Submitted(id, now, spec, dead), null, null).join();
     }
-    journal.close(); // Without its database, it only ends its threads.
+    jobStore.close(); // Without its database, it only ends its threads.
     return "jobs/" + id;
   }
 

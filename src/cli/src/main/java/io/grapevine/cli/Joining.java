@@ -9,8 +9,8 @@ import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.membership.Invitation;
 import io.grapevine.membership.MembershipException;
+import io.grapevine.network.membership.JoinClient;
 import io.grapevine.network.membership.MembershipFile;
-import io.grapevine.network.membership.Newcomer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,7 +28,7 @@ record Joining(Terminal terminal, Settings settings) {
   boolean hasJoined() throws IOException {
     Path keyFile = settings.identityKeyFile();
     return Files.exists(keyFile)
-        && Newcomer.hasJoined(
+        && JoinClient.hasJoined(
             KeyFile.loadOrCreate(keyFile).peerId(), MembershipFile.beside(keyFile));
   }
 
@@ -53,7 +53,7 @@ record Joining(Terminal terminal, Settings settings) {
       return;
     }
     Invitation invitation = Invitation.parse(line);
-    if (!Newcomer.hasRedeemed(invitation, identity.peerId(), file)) {
+    if (!JoinClient.hasRedeemed(invitation, identity.peerId(), file)) {
       redeem(invitation, identity, file);
     }
   }
@@ -67,12 +67,12 @@ record Joining(Terminal terminal, Settings settings) {
     }
     FailedJoin latest = new FailedJoin(file.path().resolveSibling(""));
     try {
-      Newcomer.join(invitation, identity, file);
+      JoinClient.join(invitation, identity, file);
       latest.forget();
       terminal.note("This machine has joined the network.");
     } catch (MembershipException | DialException failed) {
       String reason = String.valueOf(failed.getMessage());
-      if (Newcomer.isMember(invitation, identity.peerId(), file)) {
+      if (JoinClient.isMember(invitation, identity.peerId(), file)) {
         terminal.note(
             "This machine stays a member, although the invitation did not work: " + reason);
         return;

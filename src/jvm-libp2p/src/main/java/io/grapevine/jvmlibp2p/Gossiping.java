@@ -139,7 +139,7 @@ final class Gossiping implements GossipService {
   public int publish(String topic, byte[] message) {
     int subscribers = subscribers(topic).size();
     try {
-      Answers.await(
+      Futures.await(
           publisher.publish(Unpooled.wrappedBuffer(message), new Topic(topic)),
           CALL_WAIT,
           "publish");
@@ -226,7 +226,7 @@ final class Gossiping implements GossipService {
 
   private static <T> T answer(CompletableFuture<T> answer) {
     try {
-      return Answers.await(answer, CALL_WAIT, "ask the gossip router");
+      return Futures.await(answer, CALL_WAIT, "ask the gossip router");
     } catch (IOException failure) {
       throw new IllegalStateException("the gossip router failed", failure);
     }

@@ -40,7 +40,7 @@ final class JvmLibp2pNetwork implements Swarm {
   private final Host host;
   private final IdentifyExchange identifyExchange;
   private final AddressBook addressBook = new AddressBook();
-  private final Upkeep upkeep = new Upkeep();
+  private final Reconnector upkeep = new Reconnector();
   private final Map<PeerId, CompletableFuture<Connection>> dials = new ConcurrentHashMap<>();
   private volatile List<Multiaddr> addresses = List.of();
   private final Set<String> served = ConcurrentHashMap.newKeySet();
@@ -59,7 +59,7 @@ final class JvmLibp2pNetwork implements Swarm {
     Host host = Hosts.build(keyPair, given.listen(), identifyExchange, gossiping);
     JvmLibp2pNetwork network = new JvmLibp2pNetwork(keyPair, host, identifyExchange);
     try {
-      Answers.await(host.start(), CLOSE_LIMIT, "start");
+      Futures.await(host.start(), CLOSE_LIMIT, "start");
       network.addresses =
           given.announce().isEmpty()
               ? ListenAddresses.resolve(Translations.sockets(host.listenAddresses()))
@@ -111,11 +111,11 @@ final class JvmLibp2pNetwork implements Swarm {
     CompletableFuture<Connection> own = new CompletableFuture<>();
     CompletableFuture<Connection> pending = dials.putIfAbsent(peer, own);
     if (pending != null && !isConnected(peer)) {
-      return Answers.await(pending.copy(), limit, "connect with " + peer);
+      return Futures.await(pending.copy(), limit, "connect with " + peer);
     }
     try {
       Connection connection =
-          Answers.await(connecting(peer, addresses), limit, "connect with " + peer);
+          Futures.await(connecting(peer, addresses), limit, "connect with " + peer);
       own.complete(connection);
       return connection;
     } catch (IOException failure) {
@@ -169,7 +169,7 @@ final class JvmLibp2pNetwork implements Swarm {
             .muxerSession()
             .createStream(protocols.stream().map(OpenedProtocol::new).toList());
     try {
-      return Answers.await(
+      return Futures.await(
           opening.getController(),
           Duration.ofNanos(Math.max(1, deadline - System.nanoTime())),
           "open a stream of " + protocols + " to " + peer);
@@ -183,7 +183,7 @@ final class JvmLibp2pNetwork implements Swarm {
   public void close() {
     upkeep.close();
     try {
-      Answers.await(host.stop(), CLOSE_LIMIT, "stop");
+      Futures.await(host.stop(), CLOSE_LIMIT, "stop");
     } catch (IOException late) {
       LOG.warn("jvm-libp2p did not stop in order", late);
     }

@@ -10,7 +10,7 @@ public sealed interface BulkSubmission {
   int MAX_JOBS = 1_000;
 
   /**
-   * The jobs are in the journal, from this call or from an earlier one with the same key.
+   * The jobs are in the store, from this call or from an earlier one with the same key.
    *
    * @param duplicates the indexes of the requests that have created no job
    */

@@ -10,11 +10,11 @@ import java.util.Set;
 
 /**
  * Port: the callbacks that this peer has to send. They are those of its own finished jobs, and
- * those of dead requesters on the same database. The journal adds a callback in the transaction
- * that stores the outcome of its job.
+ * those of dead requesters on the same database. The store adds a callback in the transaction that
+ * stores the outcome of its job.
  *
- * <p>Safe for use by many threads. Methods wait for the store, and throw {@link JournalException}
- * if it fails.
+ * <p>Safe for use by many threads. Methods wait for the store, and throw {@link
+ * StoreAccessException} if it fails.
  */
 public interface CallbackStore {
   /**
@@ -49,8 +49,8 @@ public interface CallbackStore {
   List<Entry> claim(List<Entry> attempts);
 
   /**
-   * Reads the job of a callback from the database, bypassing the journal's cache, which may not
-   * have the outcome yet. Returns empty if the job is deleted or damaged.
+   * Reads the job of a callback from the database, bypassing the store's cache, which may not have
+   * the outcome yet. Returns empty if the job is deleted or damaged.
    */
   Optional<Job> job(JobId id);
 

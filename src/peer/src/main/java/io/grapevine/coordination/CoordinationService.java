@@ -20,11 +20,11 @@ import java.util.function.Consumer;
  */
 public interface CoordinationService {
 
-  /** Submits a job, and waits until it is in the journal. An accepted job survives a crash. */
+  /** Submits a job, and waits until it is in the store. An accepted job survives a crash. */
   Submission submit(JobRequest request);
 
   /**
-   * Submits jobs in one commit, and waits until they are in the journal.
+   * Submits jobs in one commit, and waits until they are in the store.
    *
    * @param requests 1 to {@value BulkSubmission#MAX_JOBS} jobs of one client, which are not live.
    *     The idempotency key of the first one covers them all
@@ -45,15 +45,15 @@ public interface CoordinationService {
    * effect on a job that is over, and does not wait for a live job.
    *
    * @return the job as it was before; empty if there is no such job
-   * @throws JournalException if the cancellation is not durable after some seconds. Unless this
-   *     process ends, the job is still cancelled as soon as the journal works.
+   * @throws StoreAccessException if the cancellation is not durable after some seconds. Unless this
+   *     process ends, the job is still cancelled as soon as the store works.
    */
   Optional<Cancellation> cancel(JobId id, String reason);
 
   /**
    * Cancels jobs, and waits until that is durable. Their outcomes follow shortly.
    *
-   * @throws JournalException if the cancellations are not durable after some seconds
+   * @throws StoreAccessException if the cancellations are not durable after some seconds
    */
   void cancelAll(List<JobSpec> jobs, String reason);
 

@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /** Port: the stored logs of attempts. A log is deleted with its job. */
 public interface JobLogs {
-  /** The logs of a journal that keeps none. */
+  /** The logs of a store that keeps none. */
   JobLogs NONE = new JobLogs() {};
 
   /**

@@ -84,17 +84,17 @@ public record JobRequest(
     return ListTypes.isBatch(payload.mediaType());
   }
 
-  /** The idempotency key as the journal knows it, with a digest of the request. */
-  public Optional<JobJournal.Key> key() {
+  /** The idempotency key as the store knows it, with a digest of the request. */
+  public Optional<JobStore.Key> key() {
     if (options.retryOf() != null) {
       // All clients share this key, so a job is retried only once. It cannot collide with a
       // client's own key, because those begin with a digit.
-      return Optional.of(new JobJournal.Key("retry " + options.retryOf(), payload.digest()));
+      return Optional.of(new JobStore.Key("retry " + options.retryOf(), payload.digest()));
     }
     return Optional.ofNullable(idempotencyKey)
         // The length prefix keeps different pairs of client and key from colliding.
         .map(value -> client.length() + " " + client + " " + value)
-        .map(own -> new JobJournal.Key(own, fingerprint()));
+        .map(own -> new JobStore.Key(own, fingerprint()));
   }
 
   /**

@@ -6,7 +6,7 @@ import io.grapevine.job.Progress;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
-import io.grapevine.job.message.Variant;
+import io.grapevine.job.message.Subtype;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.worker.Assignment;
@@ -57,8 +57,8 @@ public interface JobRunner extends AutoCloseable {
    */
   default void pause(Duration length, Duration grace) throws IOException {}
 
-  /** The variants that jobs can require at the moment. Never waits. */
-  default List<Variant> variants() {
+  /** The subtypes that jobs can require at the moment. Never waits. */
+  default List<Subtype> subtypes() {
     return List.of();
   }
 

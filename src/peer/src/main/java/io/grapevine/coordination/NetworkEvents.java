@@ -37,9 +37,9 @@ public interface NetworkEvents {
   void logReceived(AttemptId attempt, LogPiece piece);
 
   /**
-   * Whether this peer still wants a result of an attempt from a worker. Waits for the journal.
+   * Whether this peer still wants a result of an attempt from a worker. Waits for the store.
    *
-   * @throws JournalException if the journal cannot be read
+   * @throws StoreAccessException if the store cannot be read
    */
   boolean awaits(AttemptId attempt, PeerId worker);
 

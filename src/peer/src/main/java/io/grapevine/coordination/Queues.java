@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Port: the queue of each work type, as operators see and steer it. The rules are in the store, so
  * they hold for all its requesters and survive restarts. Safe for use by many threads. Each method
- * waits for the store, and throws a {@link JournalException} if that does not work.
+ * waits for the store, and throws a {@link StoreAccessException} if that does not work.
  */
 public interface Queues {
   /**

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * for it is cancelled. A retry of the shipment is refused until the charge has been retried. That
  * also retries the shipment, which waits for the new charge.
  */
-public record Retries(CoordinationService service, JournalReader journal) {
+public record Retries(CoordinationService service, JobReader store) {
   /** Says why a job cannot be retried, and what to do instead. */
   public static final class NotRetriedException extends Exception {
     NotRetriedException(String detail) {
@@ -78,7 +78,7 @@ public record Retries(CoordinationService service, JournalReader journal) {
       JobId after = null;
       do {
         JobPage page =
-            journal.list(
+            store.list(
                 new JobQuery(
                     Set.of(JobStatus.CANCELLED),
                     null,
@@ -165,7 +165,7 @@ public record Retries(CoordinationService service, JournalReader journal) {
     StringJoiner obstacles = new StringJoiner(", ");
     for (JobId predecessor : options.predecessors()) {
       JobId latest = latestRetry(predecessor);
-      JobStatus status = journal.find(latest).map(Job::status).orElse(null);
+      JobStatus status = store.find(latest).map(Job::status).orElse(null);
       if (status != null && !status.isFinal()) {
         (options.needsSuccessOf(predecessor) ? after : afterAny).add(latest);
       } else if (options.needsSuccessOf(predecessor)
@@ -175,7 +175,7 @@ public record Retries(CoordinationService service, JournalReader journal) {
       }
     }
     require(
-        obstacles.length() == 0 || journal.retriedBy(dead.id()).isPresent(),
+        obstacles.length() == 0 || store.retriedBy(dead.id()).isPresent(),
         "The job runs only after the success of %s. Retry that first, or submit this job again."
             .formatted(obstacles));
     return options.toBuilder().after(after).afterAny(afterAny);
@@ -190,7 +190,7 @@ public record Retries(CoordinationService service, JournalReader journal) {
 
   private JobId latestRetry(JobId job) {
     JobId latest = job;
-    for (var next = journal.retriedBy(job); next.isPresent(); next = journal.retriedBy(latest)) {
+    for (var next = store.retriedBy(job); next.isPresent(); next = store.retriedBy(latest)) {
       latest = next.get();
     }
     return latest;

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What clients can do with schedules. Safe for use by many threads. Each method waits for the
- * store, and throws a {@link JournalException} if that does not work.
+ * store, and throws a {@link StoreAccessException} if that does not work.
  */
 public interface ScheduleService {
   /** The answer to {@link #put}. */

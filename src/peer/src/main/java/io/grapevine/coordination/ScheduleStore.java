@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Port: the schedules of a store. Safe for use by many threads. Each method waits for the store,
- * and throws a {@link JournalException} if that does not work.
+ * and throws a {@link StoreAccessException} if that does not work.
  */
 public interface ScheduleStore {
   /**

@@ -8,7 +8,7 @@ import java.util.List;
 /** The answer to a submission. */
 public sealed interface Submission {
 
-  /** The job is in the journal. */
+  /** The job is in the store. */
   record Accepted(Job job) implements Submission {}
 
   /** This job came before with the same request and idempotency key, or has the unique key. */
@@ -32,10 +32,10 @@ public sealed interface Submission {
   record OverQuota(String detail, Duration retryAfter) implements Submission {}
 
   /**
-   * The journal has not confirmed the job. The write may still have succeeded, in which case the
-   * job will run.
+   * The store has not confirmed the job. The write may still have succeeded, in which case the job
+   * will run.
    */
-  record StorageUnavailable(StoreTrouble trouble, Duration retryAfter) implements Submission {}
+  record StorageUnavailable(StoreFault fault, Duration retryAfter) implements Submission {}
 
   /** This peer accepts no jobs: it is only a worker, or it is about to stop. */
   record NotAccepting(String detail, Duration retryAfter) implements Submission {}

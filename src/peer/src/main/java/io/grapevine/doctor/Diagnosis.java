@@ -43,9 +43,9 @@ public record Diagnosis(Cause cause, String message, String advice) {
   public static Diagnosis of(String name, List<Multiaddr> addresses) {
     // Among addresses that fail in the same way, one in a local subnet tells the most.
     List<Multiaddr> nearFirst = addresses.stream().sorted(comparing(Diagnosis::isFar)).toList();
-    List<Knock> knocks = Probes.atOnce(nearFirst, Knock::at);
-    Knock best = Collections.min(knocks);
-    Multiaddr address = nearFirst.get(knocks.indexOf(best));
+    List<PortState> states = Probes.atOnce(nearFirst, PortState::probe);
+    PortState best = Collections.min(states);
+    Multiaddr address = nearFirst.get(states.indexOf(best));
     return switch (best) {
       case OPEN -> new Diagnosis(Cause.OPEN, "%s is open.".formatted(text(address)), "");
       case REFUSED ->

@@ -1,6 +1,6 @@
 package io.grapevine.network;
 
-import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.libp2p.host.ProtocolBinding;
@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * The client and server of the protocol by which a worker asks whether an attempt is still wanted.
  * A cancellation needs the work stream, so it is lost when the worker is out of reach. The worker
  * polls, rather than the requester resending the cancellation, because the answer comes from the
- * journal: it holds after any restart, and the requester need not remember workers that may never
+ * store: it holds after any restart, and the requester need not remember workers that may never
  * come back.
  *
  * <p>Safe for use by many threads. One thread and one stream serve all questions to a requester.
@@ -64,8 +64,8 @@ final class AttemptChecks {
   private boolean isOver(AttemptId attempt, PeerId worker) throws IOException {
     try {
       return !context.events().awaits(attempt, worker);
-    } catch (JournalException unreadable) {
-      throw new IOException("the journal cannot be read", unreadable);
+    } catch (StoreAccessException unreadable) {
+      throw new IOException("the store cannot be read", unreadable);
     } catch (RuntimeException failure) {
       if (DamagedDataException.isCauseOf(failure)) {
         return true; // A job with a damaged history never continues.

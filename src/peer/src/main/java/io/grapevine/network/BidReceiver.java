@@ -56,8 +56,8 @@ final class BidReceiver {
 
   private boolean mayDo(PeerId worker, long offer) {
     WorkType type = offers.get(offer);
-    Guests guests = context.config().guests();
-    return type == null ? !guests.isGuest(worker) : guests.mayDo(worker, type);
+    PeerPermissions permissions = context.config().permissions();
+    return type == null ? !permissions.isRestricted(worker) : permissions.mayDo(worker, type);
   }
 
   private void refuse(PeerId worker, long offer) {
@@ -69,7 +69,7 @@ final class BidReceiver {
                     offer,
                     worker,
                     RefusalReason.NOT_ALLOWED,
-                    context.config().guests().objectionTo(worker))));
+                    context.config().permissions().objectionTo(worker))));
   }
 
   /** Passes a message from an authenticated sender to the scheduler. */

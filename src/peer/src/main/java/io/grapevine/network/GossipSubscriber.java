@@ -40,7 +40,7 @@ final class GossipSubscriber {
           Topics.offers(type),
           (author, message) -> {
             Offer offer = offer(type, author, message);
-            return context.config().guests().isGuest(author)
+            return context.config().permissions().isRestricted(author)
                 ? () -> {}
                 : () -> context.events().offerHeard(offer);
           });
@@ -50,7 +50,7 @@ final class GossipSubscriber {
           Topics.OUTCOMES,
           (author, message) -> {
             OutcomeEnvelope outcomes = OutcomeCodec.open(message);
-            return context.config().guests().isGuest(author)
+            return context.config().permissions().isRestricted(author)
                 ? () -> {}
                 : () -> context.events().outcomesHeard(outcomes);
           });
@@ -65,7 +65,8 @@ final class GossipSubscriber {
           return () -> {
             context
                 .events()
-                .announcementHeard(context.config().guests().permitted(decoded.announcement()));
+                .announcementHeard(
+                    context.config().permissions().permitted(decoded.announcement()));
             discover(decoded);
           };
         });

@@ -72,13 +72,13 @@ final class HttpTunnel implements PeerHttp {
 
   private final Swarm host;
   private final boolean serves;
-  private final Guests guests;
+  private final PeerPermissions permissions;
 
   /**
    * @param serves whether other peers may call this one
    */
-  HttpTunnel(Swarm host, boolean serves, Guests guests) {
-    this.guests = guests;
+  HttpTunnel(Swarm host, boolean serves, PeerPermissions permissions) {
+    this.permissions = permissions;
     this.host = host;
     this.serves = serves;
   }
@@ -152,7 +152,7 @@ final class HttpTunnel implements PeerHttp {
             Topics.HTTP_PROTOCOL,
             STREAMS_PER_PEER,
             stream -> {
-              if (guests.isGuest(stream.remotePeer())) {
+              if (permissions.isRestricted(stream.remotePeer())) {
                 throw new IOException("a remote worker may not call the REST API");
               }
               String request = admitted(head(stream.input()), contextPath, stream.remotePeer());

@@ -87,7 +87,9 @@ final class IncomingAttempts {
   private void accept(WorkStream.Channel channel, WorkMessage.Award award) throws IOException {
     PeerId requester = channel.remotePeer();
     // Unlike a decline, this lets an instance try again whose lease is not known here yet.
-    if (closed || !hasRoomFor(requester) || context.config().guests().isGuest(requester)) {
+    if (closed
+        || !hasRoomFor(requester)
+        || context.config().permissions().isRestricted(requester)) {
       throw new IOException("this worker takes no attempt of this requester now");
     }
     Assignment assignment =

@@ -89,7 +89,7 @@ public final class Libp2pJobNetwork implements JobNetwork {
             new PeerListener() {
               @Override
               public void peerConnected(PeerId peer) {
-                config.guests().connected();
+                config.permissions().connected();
                 events.connectionChanged(peer, true);
               }
 
@@ -118,7 +118,7 @@ public final class Libp2pJobNetwork implements JobNetwork {
    * @param serves whether other peers may call this one
    */
   public PeerHttp http(boolean serves) {
-    return new HttpTunnel(network.host(), serves, config.guests());
+    return new HttpTunnel(network.host(), serves, config.permissions());
   }
 
   @Override
@@ -204,7 +204,7 @@ public final class Libp2pJobNetwork implements JobNetwork {
 
   @Override
   public void close() {
-    config.guests().close();
+    config.permissions().close();
     Parts started = parts;
     if (started != null) {
       started.publisher().close();

@@ -12,7 +12,7 @@ import java.util.Set;
  * @param keepsLedger whether this peer wants the outcomes of all jobs
  */
 public record NetworkConfig(
-    Spool spool, Set<PeerId> allowedWorkers, Guests guests, boolean keepsLedger) {
+    Spool spool, Set<PeerId> allowedWorkers, PeerPermissions permissions, boolean keepsLedger) {
   public NetworkConfig {
     allowedWorkers = Set.copyOf(allowedWorkers);
   }

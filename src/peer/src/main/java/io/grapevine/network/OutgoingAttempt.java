@@ -139,11 +139,11 @@ final class OutgoingAttempt implements WorkStream.Receiver {
   synchronized void present() {
     if (!over) {
       channel = owner.open(award, this, needsSideStream());
-      if (!context.config().guests().mayDo(award.worker(), job.type())) {
+      if (!context.config().permissions().mayDo(award.worker(), job.type())) {
         // The slot dates from a time when this worker had more rights.
         reportLast(
             new AttemptEvent.DialFailed(
-                award.attempt(), context.config().guests().objectionTo(award.worker())));
+                award.attempt(), context.config().permissions().objectionTo(award.worker())));
         return;
       }
       channel.send(message());
@@ -374,7 +374,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
           receipt.usage().resultSize() == digest.size() && receipt.result().equals(digest.finish()),
           "the result is not the one in the receipt");
       Optional<WorkType> forbidden =
-          context.config().guests().forbiddenChild(award.worker(), job.type(), content);
+          context.config().permissions().forbiddenChild(award.worker(), job.type(), content);
       if (forbidden.isPresent()) {
         refuseList(forbidden.get());
         return;

@@ -52,7 +52,7 @@ public final class WorkTypeDirectory implements KnownWorkTypes {
   private final Swarm host;
   private final List<WorkTypeDescription> ownTypes;
   private final Supplier<List<KnownPeer>> peers;
-  private final Guests guests;
+  private final PeerPermissions permissions;
   private final Map<WorkType, Fetch> fetches = new BoundedMap<>(MAX_REMOTE_TYPES);
 
   private record Fetch(long startedNanos, CompletableFuture<WorkTypeDescription> description) {}
@@ -62,9 +62,9 @@ public final class WorkTypeDirectory implements KnownWorkTypes {
       Swarm host,
       List<WorkTypeDescription> ownTypes,
       Supplier<List<KnownPeer>> peers,
-      Guests guests,
+      PeerPermissions permissions,
       NetworkObserver observer) {
-    this.guests = guests;
+    this.permissions = permissions;
     this.host = host;
     this.ownTypes = ownTypes;
     this.peers = peers;
@@ -139,7 +139,7 @@ public final class WorkTypeDirectory implements KnownWorkTypes {
     String name = WireFields.parse(WorkTypeRequest.parser(), frame).getWorkType();
     WorkTypeDescription own =
         ownTypes.stream()
-            .filter(it -> it.type().name().equals(name) && guests.mayDo(peer, it.type()))
+            .filter(it -> it.type().name().equals(name) && permissions.mayDo(peer, it.type()))
             .findAny()
             .orElseThrow(() -> new IOException("this peer has no such work type"));
     var brief =

@@ -1,6 +1,6 @@
 package io.grapevine.work;
 
-import io.grapevine.job.message.Variant;
+import io.grapevine.job.message.Subtype;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
 import java.util.List;
@@ -16,8 +16,8 @@ public interface ReadinessReporter extends WorkHandler {
    */
   Readiness readiness(Requirements wanted);
 
-  /** The variants that this handler offers at the moment; called once a second. */
-  default List<Variant> variants() {
+  /** The subtypes that this handler offers at the moment; called once a second. */
+  default List<Subtype> subtypes() {
     return List.of();
   }
 }

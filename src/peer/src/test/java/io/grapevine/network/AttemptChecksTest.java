@@ -2,8 +2,8 @@ package io.grapevine.network;
 
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.JobJournal;
-import io.grapevine.coordination.journal.InMemoryJobJournal;
+import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.store.InMemoryJobStore;
 import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.libp2p.identity.KeyPair;
 import java.io.UncheckedIOException;
@@ -24,12 +24,12 @@ class AttemptChecksTest {
 
   @Test
   void workerStopsAnAttemptThatItsRequesterNoLongerHas() throws Exception {
-    workerStopsWhenItsRequesterIsBackWith(new InMemoryJobJournal());
+    workerStopsWhenItsRequesterIsBackWith(new InMemoryJobStore());
   }
 
   @Test
   void workerStopsAnAttemptWhoseJobIsDamagedAtItsRequester() throws Exception {
-    JobJournal empty = new InMemoryJobJournal();
+    JobStore empty = new InMemoryJobStore();
     InvocationHandler damaged =
         (_, method, arguments) -> {
           if (method.getName().equals("find")) {
@@ -38,12 +38,12 @@ class AttemptChecksTest {
           return method.invoke(empty, arguments);
         };
     workerStopsWhenItsRequesterIsBackWith(
-        (JobJournal)
+        (JobStore)
             Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {JobJournal.class}, damaged));
+                getClass().getClassLoader(), new Class<?>[] {JobStore.class}, damaged));
   }
 
-  private void workerStopsWhenItsRequesterIsBackWith(JobJournal journal) throws Exception {
+  private void workerStopsWhenItsRequesterIsBackWith(JobStore store) throws Exception {
     KeyPair identity = KeyPair.generate(new SecureRandom());
     ScriptedRunner.Script endless =
         payload -> {
@@ -57,7 +57,7 @@ class AttemptChecksTest {
       await().atMost(PATIENCE).until(() -> running(worker) == 1);
       before.kill();
 
-      try (TestPeer after = TestPeer.requester(identity, journal)) {
+      try (TestPeer after = TestPeer.requester(identity, store)) {
         after.connect(worker);
 
         await().atMost(PATIENCE).until(() -> running(worker) == 0);

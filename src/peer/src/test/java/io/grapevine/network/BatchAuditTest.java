@@ -16,7 +16,7 @@ import io.grapevine.ledger.WorkRole;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.jobs.JobStores;
-import io.grapevine.storage.jobs.SqlJobJournal;
+import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.jobs.StoredJobs;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
@@ -133,19 +133,19 @@ class BatchAuditTest {
     requester.close();
     KeyPair identity = KeyPair.generate(new SecureRandom());
     try (Database database = Database.open(DatabaseConfig.of("memory"));
-        SqlJobJournal journal =
+        SqlJobStore store =
             JobStores.open(
                 database, identity.peerId(), StoredJobs.CONFIG, InstantSource.system())) {
-      storageOf(journal).queues().setReward(JobSamples.ECHO, 3);
-      try (TestPeer stored = TestPeer.requester(identity, journal)) {
-        storageOf(stored).tendParents(journal);
+      storageOf(store).queues().setReward(JobSamples.ECHO, 3);
+      try (TestPeer stored = TestPeer.requester(identity, store)) {
+        stored.startParentWatch(store);
         use(stored);
 
         JobId batch = loseAWorkerAmid(Delivery.AT_LEAST_ONCE);
 
         assertThat(client.finished(batch).status()).isEqualTo(JobStatus.SUCCEEDED);
         assertThat(all()).hasSizeGreaterThan(400);
-        assertThat(storageOf(journal).queues().rewards(WorkRole.REQUESTER))
+        assertThat(storageOf(store).queues().rewards(WorkRole.REQUESTER))
             .isEqualTo(Map.of(identity.peerId(), 3L * 400));
       }
     }

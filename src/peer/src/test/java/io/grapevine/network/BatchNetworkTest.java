@@ -71,7 +71,7 @@ class BatchNetworkTest {
     assertThat(job.status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(client.progress(batch).succeeded()).isEqualTo(2_000);
     assertThat(workersOf(requester, batch)).hasSize(3);
-    assertThat(requester.coordination.journal().list(all()).jobs()).isEmpty();
+    assertThat(requester.coordination.store().list(all()).jobs()).isEmpty();
     assertThat(client.results(batch)).isEqualTo(lines);
     List<Integer> order = List.copyOf(lines.keySet());
     assertThat(client.results(batch, order.get(999)).keySet())
@@ -161,7 +161,7 @@ class BatchNetworkTest {
   private static Set<PeerId> workersOf(TestPeer peer, JobId batch) {
     return peer
         .coordination
-        .journal()
+        .store()
         .findAll(peer.ended(batch, 0).stream().map(JobTrees.Ended::job).toList())
         .stream()
         .flatMap(item -> item.attempts().stream())

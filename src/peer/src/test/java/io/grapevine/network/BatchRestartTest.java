@@ -1,6 +1,5 @@
 package io.grapevine.network;
 
-import static io.grapevine.storage.jobs.JobStores.storageOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -8,9 +7,9 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.storage.jobs.JobStoreConfig;
 import io.grapevine.storage.jobs.JobStores;
-import io.grapevine.storage.jobs.JournalConfig;
-import io.grapevine.storage.jobs.SqlJobJournal;
+import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.work.echo.EchoHandler;
@@ -35,8 +34,8 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 class BatchRestartTest {
   private static final int SLOTS = 4;
 
-  private static final JournalConfig KEPT =
-      new JournalConfig(Duration.ofDays(1), 1_000, 1 << 24, Duration.ofSeconds(15));
+  private static final JobStoreConfig KEPT =
+      new JobStoreConfig(Duration.ofDays(1), 1_000, 1 << 24, Duration.ofSeconds(15));
 
   private final KeyPair identity = KeyPair.generate(new SecureRandom());
   private final List<AutoCloseable> open = new ArrayList<>();
@@ -134,11 +133,10 @@ class BatchRestartTest {
   }
 
   private TestPeer requester(Database database) throws IOException {
-    SqlJobJournal journal =
-        JobStores.open(database, identity.peerId(), KEPT, InstantSource.system());
-    open.add(journal);
-    TestPeer requester = TestPeer.requester(identity, journal);
-    storageOf(requester).tendParents(journal);
+    SqlJobStore store = JobStores.open(database, identity.peerId(), KEPT, InstantSource.system());
+    open.add(store);
+    TestPeer requester = TestPeer.requester(identity, store);
+    requester.startParentWatch(store);
     open.add(requester);
     for (TestPeer worker : workers) {
       worker.connect(requester);

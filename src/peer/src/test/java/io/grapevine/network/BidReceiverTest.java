@@ -30,7 +30,8 @@ class BidReceiverTest {
       new BidReceiver(
           new NetworkContext(
               network,
-              new NetworkConfig(PeerSettings.spool(), Set.of(FRIEND), Networks.NO_GUESTS, true),
+              new NetworkConfig(
+                  PeerSettings.spool(), Set.of(FRIEND), Networks.NO_RESTRICTIONS, true),
               events,
               new NetworkObserver() {
                 @Override

@@ -111,7 +111,7 @@ class CancellationTest {
     JobId job = submit(Content.JSON, BLOCKS);
     awaitStatus(job, JobStatus.CANCELLED);
     await().atMost(PATIENCE).until(() -> begun.get() == told.get());
-    assertThat(requester.coordination.journal().history(job))
+    assertThat(requester.coordination.store().history(job))
         .filteredOn(JobEvent.Awarded.class::isInstance)
         .hasSize(1);
   }
@@ -156,7 +156,7 @@ class CancellationTest {
   }
 
   private JobStatus status(JobId job) {
-    return requester.coordination.journal().find(job).map(Job::status).orElseThrow();
+    return requester.coordination.store().find(job).map(Job::status).orElseThrow();
   }
 
   /** Calls a job off in the moment in which its worker is chosen. */

@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class Door implements AutoCloseable {
   private final ServerSocket socket;
   private final boolean silent;
-  private final AtomicInteger knocks = new AtomicInteger();
+  private final AtomicInteger states = new AtomicInteger();
   private final Queue<Socket> kept = new ConcurrentLinkedQueue<>();
 
   private Door(String host, boolean silent) throws IOException {
@@ -36,15 +36,15 @@ final class Door implements AutoCloseable {
         .formatted(socket.getInetAddress().getHostAddress(), socket.getLocalPort());
   }
 
-  int knocks() {
-    return knocks.get();
+  int states() {
+    return states.get();
   }
 
   private void open() {
     try {
       while (true) {
         Socket visitor = socket.accept();
-        knocks.incrementAndGet();
+        states.incrementAndGet();
         if (silent) {
           kept.add(visitor);
         } else {

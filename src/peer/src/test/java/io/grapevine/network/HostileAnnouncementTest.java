@@ -65,7 +65,7 @@ class HostileAnnouncementTest {
     TestPeer requester = joined(TestPeer.requester(Networks.OWN));
     for (int i = 1; i <= 3; i++) {
       Door door = opened(Door.silent("127.77.2." + i));
-      announced(liar(), door.address()).untilTold(() -> door.knocks() > 0);
+      announced(liar(), door.address()).untilTold(() -> door.states() > 0);
     }
     joined(TestPeer.worker(Networks.OWN, payload -> payload));
     assertThat(requester.echo("hello").status()).isEqualTo(JobStatus.SUCCEEDED);
@@ -93,7 +93,7 @@ class HostileAnnouncementTest {
     tell(liar, origin(other, door.address()).seal(other).encoded());
     await().atMost(LIMIT).until(() -> hub.complaints.contains(Topics.PEERS));
     noPeerIsDialledBy(hub);
-    assertThat(door.knocks()).isZero();
+    assertThat(door.states()).isZero();
   }
 
   @Test
@@ -109,7 +109,7 @@ class HostileAnnouncementTest {
     noPeerIsDialledBy(requester);
     announced(liar(), doors.stream().map(Door::address).toArray(String[]::new))
         .untilTold(() -> !requester.unreached.isEmpty());
-    assertThat(doors).filteredOn(door -> door.knocks() > 0).hasSizeBetween(1, 4);
+    assertThat(doors).filteredOn(door -> door.states() > 0).hasSizeBetween(1, 4);
   }
 
   @Test
@@ -119,7 +119,7 @@ class HostileAnnouncementTest {
     RawPeer lure = liar();
     Door door = opened(Door.slammed("127.77.2.6"));
     announced(lure, door.address())
-        .untilTold(() -> door.knocks() > 0 && knows(far, lure) && !near.unreached.isEmpty());
+        .untilTold(() -> door.states() > 0 && knows(far, lure) && !near.unreached.isEmpty());
     noPeerIsDialledBy(far);
   }
 

@@ -55,7 +55,7 @@ abstract class JobNetworkContract {
         .until(() -> requester.network.gossip().subscribers(Topics.OUTCOMES).size() == 3);
     Job job = requester.echo("hello");
     assertThat(job.status()).isEqualTo(JobStatus.SUCCEEDED);
-    assertThat(requester.coordination.journal().result(job.id()).map(JobNetworkContract::text))
+    assertThat(requester.coordination.store().result(job.id()).map(JobNetworkContract::text))
         .contains("hello");
     assertThat(job.attempts())
         .singleElement()
@@ -87,10 +87,10 @@ abstract class JobNetworkContract {
         .atMost(LIMIT)
         .until(
             () ->
-                requester.coordination.journal().find(id).orElseThrow().status()
+                requester.coordination.store().find(id).orElseThrow().status()
                     == JobStatus.RUNNING);
     PeerId victim =
-        requester.coordination.journal().find(id).orElseThrow().attempts().getFirst().worker();
+        requester.coordination.store().find(id).orElseThrow().attempts().getFirst().worker();
     peers.stream().filter(peer -> peer.id().equals(victim)).forEach(TestPeer::kill);
     Job job = requester.finished(id);
     forever.countDown();
@@ -121,7 +121,7 @@ abstract class JobNetworkContract {
     Job job = loner.echo("to myself");
     assertThat(job.status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(job.worker()).isEqualTo(loner.id());
-    assertThat(loner.coordination.journal().result(job.id()).map(JobNetworkContract::text))
+    assertThat(loner.coordination.store().result(job.id()).map(JobNetworkContract::text))
         .contains("to myself");
     await().atMost(LIMIT).until(() -> loner.coordination.snapshot().running() == 0);
   }
@@ -136,7 +136,7 @@ abstract class JobNetworkContract {
         Stream.generate(() -> requester.submit(ScriptedRunner.ECHO, large, null)).limit(4).toList();
     for (JobId job : jobs) {
       assertThat(requester.finished(job).status()).isEqualTo(JobStatus.SUCCEEDED);
-      Bytes result = requester.coordination.journal().result(job).orElseThrow().bytes();
+      Bytes result = requester.coordination.store().result(job).orElseThrow().bytes();
       assertThat(result.heapSize()).isZero();
       assertThat(result.text().equals(large)).as("the result is the payload").isTrue();
     }
@@ -179,7 +179,7 @@ abstract class JobNetworkContract {
     }
     for (JobId id : ids) {
       assertThat(requester.finished(id).status())
-          .as(() -> requester.coordination.journal().history(id).toString())
+          .as(() -> requester.coordination.store().history(id).toString())
           .isEqualTo(JobStatus.SUCCEEDED);
     }
     for (TestPeer peer : peers) {

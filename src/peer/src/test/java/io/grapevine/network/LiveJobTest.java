@@ -127,7 +127,7 @@ class LiveJobTest {
       Step.Over over = (Step.Over) next(job);
       assertThat(over.job().status()).isEqualTo(JobStatus.SUCCEEDED);
       assertThat(over.result()).isNull();
-      assertThat(requester.coordination.journal().result(over.job().id())).isEmpty();
+      assertThat(requester.coordination.store().result(over.job().id())).isEmpty();
     }
   }
 

@@ -20,10 +20,11 @@ import java.util.Set;
 @FunctionalInterface
 public interface Networks {
   Membership OPEN = Membership.unlisted(KeyPair.fromSeed(new byte[32]), List.of());
-  Guests NO_GUESTS = new Guests(KeyPair.fromSeed(new byte[32]).peerId(), OPEN, Set.of(), null);
+  PeerPermissions NO_RESTRICTIONS =
+      new PeerPermissions(KeyPair.fromSeed(new byte[32]).peerId(), OPEN, Set.of(), null);
 
   /** The limits of a peer without settings. */
-  NetworkConfig CONFIG = new NetworkConfig(PeerSettings.spool(), Set.of(), NO_GUESTS, true);
+  NetworkConfig CONFIG = new NetworkConfig(PeerSettings.spool(), Set.of(), NO_RESTRICTIONS, true);
 
   /** On the own stack. */
   Networks OWN = () -> own(KeyPair.generate(new SecureRandom()));

@@ -10,8 +10,8 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.storage.jobs.JobStoreConfig;
 import io.grapevine.storage.jobs.JobStores;
-import io.grapevine.storage.jobs.JournalConfig;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import java.io.IOException;
@@ -37,8 +37,8 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 class RequesterRestartTest {
   private static final Duration LIMIT = Duration.ofSeconds(10);
 
-  private static final JournalConfig KEPT =
-      new JournalConfig(Duration.ofDays(1), 1_000, 1 << 20, Duration.ofSeconds(15));
+  private static final JobStoreConfig KEPT =
+      new JobStoreConfig(Duration.ofDays(1), 1_000, 1 << 20, Duration.ofSeconds(15));
 
   private final KeyPair identity = KeyPair.generate(new SecureRandom());
   private final List<AutoCloseable> open = new ArrayList<>();
@@ -85,7 +85,7 @@ class RequesterRestartTest {
         .atMost(LIMIT)
         .until(
             () ->
-                requester.coordination.journal().find(id).orElseThrow().status()
+                requester.coordination.store().find(id).orElseThrow().status()
                     == JobStatus.RUNNING);
     // Nothing can be written any more from here on, and nothing can be sent.
     database.close();
@@ -97,11 +97,11 @@ class RequesterRestartTest {
     assertThat(job.status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(job.attempts()).hasSize(1);
     assertThat(starts).hasValue(1);
-    assertThat(requester.coordination.journal().result(job.id())).contains(content("hello"));
+    assertThat(requester.coordination.store().result(job.id())).contains(content("hello"));
   }
 
   private static boolean hasResumed(TestPeer peer, JobId id) {
-    return peer.coordination.journal().history(id).stream()
+    return peer.coordination.store().history(id).stream()
         .anyMatch(JobEvent.Resumed.class::isInstance);
   }
 

@@ -94,7 +94,7 @@ class RetryTest {
   }
 
   private Job find(JobId id) {
-    return requester.coordination.journal().find(id).orElseThrow();
+    return requester.coordination.store().find(id).orElseThrow();
   }
 
   /** Is not ready when it is called first. */

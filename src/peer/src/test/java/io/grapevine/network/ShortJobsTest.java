@@ -104,8 +104,7 @@ class ShortJobsTest {
   void largeResultOfTheOwnWorkerIsFetchedWithoutASecondRun() throws Exception {
     Job job = worker.echo("large");
     assertThat(job.attempts()).extracting(Job.Attempt::end).containsExactly(AttemptEnd.SUCCEEDED);
-    assertThat(worker.coordination.journal().result(job.id()).orElseThrow().size())
-        .isEqualTo(LARGE);
+    assertThat(worker.coordination.store().result(job.id()).orElseThrow().size()).isEqualTo(LARGE);
     assertThat(runs).containsExactly("large");
   }
 
@@ -129,12 +128,12 @@ class ShortJobsTest {
   }
 
   private boolean wasHeld(JobId job) {
-    return requester.coordination.journal().history(job).stream()
+    return requester.coordination.store().history(job).stream()
         .anyMatch(event -> event instanceof JobEvent.Awarded award && award.held());
   }
 
   private List<AttemptEnd> ends(JobId job) {
-    return requester.coordination.journal().history(job).stream()
+    return requester.coordination.store().history(job).stream()
         .filter(JobEvent.AttemptEnded.class::isInstance)
         .map(event -> ((JobEvent.AttemptEnded) event).end())
         .toList();

@@ -7,9 +7,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
-import io.grapevine.coordination.journal.InMemoryJobJournal;
 import io.grapevine.coordination.machine.DiskRoom;
 import io.grapevine.coordination.machine.Spool;
+import io.grapevine.coordination.store.InMemoryJobStore;
 import io.grapevine.job.Contact;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
@@ -44,7 +44,7 @@ class SickPeersTest {
   private static final DiskRoom FULL = new DiskRoom(0, 1 << 30);
   private static final String REASON = "the disk of this worker is full";
 
-  private final InMemoryJobJournal journal = new InMemoryJobJournal();
+  private final InMemoryJobStore store = new InMemoryJobStore();
   private final List<Integer> runs = new CopyOnWriteArrayList<>();
   private final TestPeer requester;
   private final TestPeer worker;
@@ -58,7 +58,7 @@ class SickPeersTest {
         Runners.of(catalog, types, RunnerConfig.of(new Spool(folder, () -> workerDisk), 2));
     worker =
         TestPeer.of(Networks.OWN, setup -> setup.worker(Settings.worker(types).config(), runner));
-    requester = TestPeer.of(Networks.OWN, setup -> setup.journal(journal));
+    requester = TestPeer.of(Networks.OWN, setup -> setup.store(store));
     requester.connect(worker);
   }
 
@@ -103,21 +103,21 @@ class SickPeersTest {
     workerDisk = FULL;
     await().until(() -> !worker.coordination.obstacles().isEmpty());
     JobId id = submit();
-    journal.room = FULL;
+    store.room = FULL;
     workerDisk = DiskRoom.UNKNOWN;
     await()
         .atMost(Duration.ofSeconds(30))
         .untilAsserted(
             () ->
                 assertThat(
-                        journal
+                        store
                             .find(id)
                             .flatMap(Job::openAttempt)
                             .map(Job.Attempt::lapse)
                             .map(JobEvent.ContactChanged::contact))
                     .contains(Contact.RESULT_WAITING));
 
-    journal.room = DiskRoom.UNKNOWN;
+    store.room = DiskRoom.UNKNOWN;
 
     assertThat(requester.finished(id).status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(runs).containsExactly(1);

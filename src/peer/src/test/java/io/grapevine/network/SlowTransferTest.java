@@ -60,7 +60,7 @@ class SlowTransferTest {
 
       assertThat(job.status()).isEqualTo(JobStatus.SUCCEEDED);
       assertThat(job.attempts()).filteredOn(attempt -> attempt.startedAt() != null).hasSize(1);
-      return requester.coordination.journal().result(id).orElseThrow();
+      return requester.coordination.store().result(id).orElseThrow();
     }
   }
 }

@@ -22,9 +22,9 @@ import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.WorkMessage;
+import io.grapevine.storage.jobs.JobStoreConfig;
 import io.grapevine.storage.jobs.JobStores;
-import io.grapevine.storage.jobs.JournalConfig;
-import io.grapevine.storage.jobs.SqlJobJournal;
+import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.testing.Settings;
@@ -56,8 +56,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 class SuccessorTest {
   private static final Duration LIMIT = Duration.ofSeconds(30);
   private static final Content PAYLOAD = Content.of("text/plain", "hello".getBytes(UTF_8));
-  private static final JournalConfig SHORT_LEASE =
-      new JournalConfig(Duration.ofDays(1), 1_000, 1 << 20, Duration.ofSeconds(1));
+  private static final JobStoreConfig SHORT_LEASE =
+      new JobStoreConfig(Duration.ofDays(1), 1_000, 1 << 20, Duration.ofSeconds(1));
 
   private final KeyPair firstKey = KeyPair.generate(new SecureRandom());
   private final KeyPair successorKey = KeyPair.generate(new SecureRandom());
@@ -75,7 +75,7 @@ class SuccessorTest {
     CRASH
   }
 
-  private record Requester(TestPeer peer, SqlJobJournal journal, Database database) {
+  private record Requester(TestPeer peer, SqlJobStore store, Database database) {
     void leave(Exit exit) {
       if (exit == Exit.CRASH) {
         // Nothing can be written any more from here on, and nothing can be sent.
@@ -83,7 +83,7 @@ class SuccessorTest {
         peer.kill();
       }
       peer.close();
-      journal.close();
+      store.close();
       database.close();
     }
   }
@@ -111,8 +111,7 @@ class SuccessorTest {
         .atMost(LIMIT)
         .until(
             () ->
-                successor.journal.history(id).stream()
-                    .anyMatch(JobEvent.Resumed.class::isInstance));
+                successor.store.history(id).stream().anyMatch(JobEvent.Resumed.class::isInstance));
     gate.countDown();
 
     assertSucceededOnce(successor, id);
@@ -181,8 +180,8 @@ class SuccessorTest {
     JobId id = finishWithoutARequester(Exit.STOP);
     JobEvent.Awarded award;
     try (Database database = database();
-        SqlJobJournal journal = journal(database, firstKey)) {
-      award = awardIn(journal.history(id));
+        SqlJobStore store = store(database, firstKey)) {
+      award = awardIn(store.history(id));
     }
 
     assertDeclined(
@@ -212,7 +211,7 @@ class SuccessorTest {
   }
 
   private static JobEvent.Awarded awardOf(Requester requester, JobId id) {
-    return awardIn(requester.journal.history(id));
+    return awardIn(requester.store.history(id));
   }
 
   private static JobEvent.Awarded awardIn(List<JobEvent> history) {
@@ -257,16 +256,16 @@ class SuccessorTest {
 
   private void assertSucceededOnce(Requester requester, JobId id) throws InterruptedException {
     Job job = requester.peer.finished(id);
-    assertThat(job.status()).as("%s", requester.journal.history(id)).isEqualTo(JobStatus.SUCCEEDED);
+    assertThat(job.status()).as("%s", requester.store.history(id)).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(job.attempts()).hasSize(1);
     assertThat(starts).hasValue(1);
-    assertThat(requester.journal.result(id)).contains(PAYLOAD);
+    assertThat(requester.store.result(id)).contains(PAYLOAD);
   }
 
   private Requester requester(KeyPair identity) throws IOException {
     Database database = database();
-    SqlJobJournal journal = journal(database, identity);
-    Requester requester = new Requester(TestPeer.requester(identity, journal), journal, database);
+    SqlJobStore store = store(database, identity);
+    Requester requester = new Requester(TestPeer.requester(identity, store), store, database);
     open.add(() -> requester.leave(Exit.STOP));
     worker.connect(requester.peer);
     return requester;
@@ -276,7 +275,7 @@ class SuccessorTest {
     return Database.open(DatabaseConfig.of("jdbc:sqlite:" + directory.resolve("jobs.db")));
   }
 
-  private static SqlJobJournal journal(Database database, KeyPair identity) {
+  private static SqlJobStore store(Database database, KeyPair identity) {
     return JobStores.open(database, identity.peerId(), SHORT_LEASE, InstantSource.system());
   }
 

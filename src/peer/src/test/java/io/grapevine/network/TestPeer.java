@@ -4,17 +4,17 @@ import static io.grapevine.storage.jobs.JobStores.storageOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.CoordinationConfig;
-import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.ScheduleGuard;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.WorkTypeDescription;
-import io.grapevine.coordination.journal.InMemoryJobJournal;
 import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.coordination.peer.PeerCoordination;
+import io.grapevine.coordination.store.InMemoryJobStore;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
@@ -28,9 +28,9 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pubsub.GossipService;
 import io.grapevine.libp2p.pubsub.TopicReader;
 import io.grapevine.libp2p.pubsub.TopicSnapshot;
+import io.grapevine.storage.jobs.JobStoreConfig;
 import io.grapevine.storage.jobs.JobStores;
-import io.grapevine.storage.jobs.JournalConfig;
-import io.grapevine.storage.jobs.SqlJobJournal;
+import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.testing.PeerComponentsBuilder;
@@ -76,7 +76,7 @@ public final class TestPeer implements AutoCloseable {
     PeerNetwork watched = new PeerNetwork(network.host(), new WatchedGossip(), network.discovery());
     exchange = new Libp2pJobNetwork(watched, config, new Complaints(), JobTracing.NONE);
     PeerComponentsBuilder setup =
-        new PeerComponentsBuilder(exchange, new InMemoryJobJournal(), new EmptyCatalog());
+        new PeerComponentsBuilder(exchange, new InMemoryJobStore(), new EmptyCatalog());
     coordination =
         PeerCoordination.start(change.apply(setup.bounds(draining(DRAIN_LIMIT))).build());
     network.discovery().ifPresent(discovery -> discovery.start(new Complaints()::peerDialled));
@@ -91,8 +91,8 @@ public final class TestPeer implements AutoCloseable {
   }
 
   /** A requester with an identity and jobs of before. */
-  public static TestPeer requester(KeyPair identity, JobJournal journal) throws IOException {
-    return new TestPeer(() -> Networks.own(identity), setup -> setup.journal(journal));
+  public static TestPeer requester(KeyPair identity, JobStore store) throws IOException {
+    return new TestPeer(() -> Networks.own(identity), setup -> setup.store(store));
   }
 
   static TestPeer worker(Networks networks, ScriptedRunner.Script script) throws IOException {
@@ -106,7 +106,7 @@ public final class TestPeer implements AutoCloseable {
     ScriptedRunner runner = new ScriptedRunner(payload -> payload);
     return new TestPeer(
         Networks.OWN,
-        new NetworkConfig(PeerSettings.spool(), Set.of(), Networks.NO_GUESTS, false),
+        new NetworkConfig(PeerSettings.spool(), Set.of(), Networks.NO_RESTRICTIONS, false),
         setup -> setup.worker(Settings.worker(runner.concurrency()).config(), runner));
   }
 
@@ -150,35 +150,35 @@ public final class TestPeer implements AutoCloseable {
   public static TestPeer withStore(UnaryOperator<PeerComponentsBuilder> change) throws IOException {
     KeyPair identity = KeyPair.generate(new SecureRandom());
     Database database = Database.open(DatabaseConfig.of("memory"));
-    SqlJobJournal journal =
+    SqlJobStore store =
         JobStores.open(
             database,
             identity.peerId(),
-            new JournalConfig(Duration.ofDays(1), 1_000, 1 << 28, Duration.ofSeconds(15)),
+            new JobStoreConfig(Duration.ofDays(1), 1_000, 1 << 28, Duration.ofSeconds(15)),
             InstantSource.system());
-    TestPeer peer = of(() -> Networks.own(identity), setup -> change.apply(setup.journal(journal)));
+    TestPeer peer = of(() -> Networks.own(identity), setup -> change.apply(setup.store(store)));
     peer.closeStore =
         () -> {
-          journal.close();
+          store.close();
           database.close();
         };
-    peer.tendParents(journal);
+    peer.startParentWatch(store);
     return peer;
   }
 
-  /** Lets the journal of this peer make the children of parents. */
-  public void tendParents(SqlJobJournal journal) {
-    storageOf(journal)
-        .tendParents(coordination.childPolicy(ScheduleGuard.NONE), PeerSettings.spool());
+  /** Lets the store of this peer make the children of parents. */
+  public void startParentWatch(SqlJobStore store) {
+    storageOf(store)
+        .startParentWatch(coordination.childPolicy(ScheduleGuard.NONE), PeerSettings.spool());
   }
 
   public JobTrees.Counts counts(JobId parent) {
-    return coordination.journal().trees().counts(parent);
+    return coordination.store().trees().counts(parent);
   }
 
   /** The children that have ended after the one at a place, or all for 0. */
   public List<JobTrees.Ended> ended(JobId parent, int place) {
-    JobTrees trees = coordination.journal().trees();
+    JobTrees trees = coordination.store().trees();
     List<JobTrees.Ended> all = new ArrayList<>();
     for (var page = trees.endedAfter(parent, trees.sequenceOf(parent, place));
         !page.isEmpty();
@@ -215,7 +215,7 @@ public final class TestPeer implements AutoCloseable {
   Job finished(JobId id) throws InterruptedException {
     Job job = coordination.await(id, Duration.ofSeconds(20)).orElseThrow();
     if (!job.status().isFinal()) {
-      throw new AssertionError("not over in time: " + coordination.journal().history(id));
+      throw new AssertionError("not over in time: " + coordination.store().history(id));
     }
     return job;
   }

@@ -86,7 +86,7 @@ class WorkTypeDirectoryTest {
             .map(announcement -> new KnownPeer(announcement, Instant.EPOCH, false))
             .toList();
     return new WorkTypeDirectory(
-            requester.host, List.of(), () -> peers, Networks.NO_GUESTS, NetworkObserver.NONE)
+            requester.host, List.of(), () -> peers, Networks.NO_RESTRICTIONS, NetworkObserver.NONE)
         .all();
   }
 }

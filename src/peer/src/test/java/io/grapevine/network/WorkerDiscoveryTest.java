@@ -157,7 +157,7 @@ class WorkerDiscoveryTest {
       TestPeer requester = requesters.get(i % requesters.size());
       Job job = requester.finished(ids.get(i));
       assertThat(job.status())
-          .as(() -> requester.coordination.journal().history(job.id()).toString())
+          .as(() -> requester.coordination.store().history(job.id()).toString())
           .isEqualTo(JobStatus.SUCCEEDED);
     }
   }

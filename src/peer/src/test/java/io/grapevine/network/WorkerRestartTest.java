@@ -10,8 +10,8 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.storage.jobs.JobStoreConfig;
 import io.grapevine.storage.jobs.JobStores;
-import io.grapevine.storage.jobs.JournalConfig;
 import io.grapevine.storage.jobs.SqlResultStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
@@ -39,8 +39,8 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.CONCURRENT)
 class WorkerRestartTest {
   private static final Duration LIMIT = Duration.ofSeconds(10);
-  private static final JournalConfig KEPT =
-      new JournalConfig(Duration.ofDays(1), 1_000, 1 << 20, Duration.ofSeconds(15));
+  private static final JobStoreConfig KEPT =
+      new JobStoreConfig(Duration.ofDays(1), 1_000, 1 << 20, Duration.ofSeconds(15));
 
   private final KeyPair requesterKey = KeyPair.generate(new SecureRandom());
   private final KeyPair workerKey = KeyPair.generate(new SecureRandom());
@@ -84,7 +84,7 @@ class WorkerRestartTest {
     assertThat(job.status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(job.attempts()).hasSize(1);
     assertThat(starts).hasValue(1);
-    assertThat(requester.coordination.journal().result(id))
+    assertThat(requester.coordination.store().result(id))
         .contains(Content.of("text/plain", payload.getBytes(UTF_8)));
     await().atMost(LIMIT).until(() -> after.recall().join().isEmpty());
   }
@@ -99,7 +99,7 @@ class WorkerRestartTest {
         .atMost(LIMIT)
         .until(
             () ->
-                requester.coordination.journal().find(id).orElseThrow().status()
+                requester.coordination.store().find(id).orElseThrow().status()
                     == JobStatus.RUNNING);
     // Nothing can be written any more from here on, and nothing can be sent.
     database.close();

@@ -52,7 +52,7 @@ class WorkerStopTest {
     Job job = requester.finished(id);
     assertThat(job.status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(job.attempts())
-        .as(() -> requester.coordination.journal().history(id).toString())
+        .as(() -> requester.coordination.store().history(id).toString())
         .extracting(Job.Attempt::end)
         .containsExactly(AttemptEnd.HANDED_BACK, AttemptEnd.SUCCEEDED);
     assertThat(starts).hasValue(2);

@@ -1,7 +1,7 @@
 package io.grapevine.simulation;
 
-import io.grapevine.coordination.JobJournal;
-import io.grapevine.coordination.journal.InMemoryJobJournal;
+import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.store.InMemoryJobStore;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.limits.Comparables;
@@ -59,7 +59,7 @@ final class SimulatedStore {
   /** Writes that have failed and are committed all the same, at the latest before a read. */
   private final List<Write> late = new ArrayList<>();
 
-  private JobJournal kept = new InMemoryJobJournal();
+  private JobStore kept = new InMemoryJobStore();
   private StoredLanes lanes = new StoredLanes(kept::history);
 
   /** Claimed jobs of which their owner has not heard yet. */
@@ -163,7 +163,7 @@ final class SimulatedStore {
   }
 
   /** What clients can read. */
-  JobJournal journal() {
+  JobStore store() {
     return kept;
   }
 
@@ -207,7 +207,7 @@ final class SimulatedStore {
   /** Everything is lost. */
   void wipe() {
     late.clear();
-    kept = new InMemoryJobJournal();
+    kept = new InMemoryJobStore();
     lanes = new StoredLanes(kept::history);
     owners.clear();
     undelivered.clear();

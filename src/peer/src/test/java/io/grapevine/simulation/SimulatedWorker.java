@@ -168,7 +168,7 @@ final class SimulatedWorker {
     }
   }
 
-  /** The requester answers from its journal. */
+  /** The requester answers from its store. */
   private void check(Assignment assignment) {
     SimulatedPeer requester = network.peer(holders.of(assignment));
     network.send(
@@ -176,7 +176,7 @@ final class SimulatedWorker {
         requester,
         () -> {
           Optional<Job> job =
-              requester.requester().store().journal().find(assignment.attempt().job());
+              requester.requester().store().store().find(assignment.attempt().job());
           if (job.filter(one -> one.awaits(assignment.attempt(), peer.id())).isEmpty()) {
             network.send(
                 requester, peer, () -> peer.tellWorker(new WorkerEvent.CancelReceived(assignment)));

@@ -3,7 +3,7 @@ package io.grapevine.simulation;
 import static io.grapevine.testing.JobSamples.START;
 import static java.util.Objects.requireNonNull;
 
-import io.grapevine.coordination.journal.InMemoryJobJournal;
+import io.grapevine.coordination.store.InMemoryJobStore;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
@@ -56,7 +56,7 @@ final class SpreadWorld {
   /** One way between two peers. */
   private static final Duration TRIP = Duration.ofNanos(500_000);
 
-  /** Time for a commit of the journal. */
+  /** Time for a commit of the store. */
   private static final Duration COMMIT = Duration.ofMillis(3);
 
   private static final Duration LONGEST = Duration.ofHours(2);
@@ -162,10 +162,10 @@ final class SpreadWorld {
   /** A peer that gets jobs from clients. */
   final class Requester {
     final PeerId id;
-    private final InMemoryJobJournal journal = new InMemoryJobJournal();
+    private final InMemoryJobStore store = new InMemoryJobStore();
     private final Map<AttemptId, Machine> workers = new LinkedHashMap<>();
     private final List<Runnable> unwritten = new ArrayList<>();
-    private final StoredLanes stored = new StoredLanes(journal::history);
+    private final StoredLanes stored = new StoredLanes(store::history);
     private final Scheduler scheduler;
     private final Timer timer = new Timer();
 
@@ -235,8 +235,7 @@ final class SpreadWorld {
         case SchedulerEffect.GiveBack back -> inCommit(() -> giveBack(back));
         case SchedulerEffect.Claim claim ->
             inCommit(
-                () ->
-                    handle(stored.claim(claim, now, entry -> journal.append(entry, null).join())));
+                () -> handle(stored.claim(claim, now, entry -> store.append(entry, null).join())));
         case SchedulerEffect.Notify(JobEvent event) -> notified(event);
         case SchedulerEffect.PublishOffer(Offer offer) -> publish(offer);
         case SchedulerEffect.Dial dial -> {
@@ -302,15 +301,15 @@ final class SpreadWorld {
 
     private void write(SchedulerEffect.Write write) {
       if (write.event() instanceof JobEvent.Submitted entry) {
-        journal.admit(entry, null, null).join();
+        store.admit(entry, null, null).join();
       } else {
-        journal.append(write.event(), write.result()).join();
+        store.append(write.event(), write.result()).join();
       }
       handle(new SchedulerEvent.Stored(write.event().job(), write.write()));
     }
 
     private void enqueue(JobEvent.Submitted entry) {
-      journal.admit(entry, null, null).join();
+      store.admit(entry, null, null).join();
       stored.add(entry.job(), now);
       handle(new SchedulerEvent.Enqueued(entry.spec()));
     }

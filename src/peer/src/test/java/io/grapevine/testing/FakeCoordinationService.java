@@ -11,9 +11,9 @@ import io.grapevine.coordination.CoordinationService.Watch;
 import io.grapevine.coordination.JobLogs;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JobTrees;
-import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.KnownWorkTypes;
 import io.grapevine.coordination.LiveJob;
@@ -57,7 +57,7 @@ import org.springframework.test.util.ReflectionTestUtils;
  * the test adds to their history.
  */
 public final class FakeCoordinationService
-    implements CoordinationService, JournalReader, WorkCatalog, KnownWorkTypes {
+    implements CoordinationService, JobReader, WorkCatalog, KnownWorkTypes {
   private final Map<JobId, WaitReason> waitReasons = new HashMap<>();
   private final Map<JobId, Job> jobs = new HashMap<>();
   private final Map<JobId, List<JobEvent>> histories = new HashMap<>();
@@ -423,7 +423,7 @@ public final class FakeCoordinationService
     trees = value;
   }
 
-  public JournalReader journal() {
+  public JobReader store() {
     return this;
   }
 

@@ -1,9 +1,9 @@
 package io.grapevine.testing;
 
 import io.grapevine.coordination.CoordinationConfig;
-import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobNetwork;
 import io.grapevine.coordination.JobRunner;
+import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.ResultStore;
 import io.grapevine.coordination.WorkCatalog;
@@ -26,7 +26,7 @@ import java.util.random.RandomGenerator;
 public final class PeerComponentsBuilder {
   private final JobNetwork network;
   private WorkCatalog catalog;
-  private JobJournal journal;
+  private JobStore store;
   private WorkerConfig worker = Settings.worker(Map.of()).config();
   private JobRunner runner = Runners.of(new HandlerCatalog(List.of()), Map.of());
   private CoordinationConfig bounds = PeerSettings.coordination();
@@ -36,14 +36,14 @@ public final class PeerComponentsBuilder {
   private RandomGenerator random = new SecureRandom();
   private ResultStore results = new FakeResultStore();
 
-  public PeerComponentsBuilder(JobNetwork network, JobJournal journal, WorkCatalog catalog) {
+  public PeerComponentsBuilder(JobNetwork network, JobStore store, WorkCatalog catalog) {
     this.network = network;
-    this.journal = journal;
+    this.store = store;
     this.catalog = catalog;
   }
 
-  public PeerComponentsBuilder journal(JobJournal value) {
-    journal = value;
+  public PeerComponentsBuilder store(JobStore value) {
+    store = value;
     return this;
   }
 
@@ -93,7 +93,7 @@ public final class PeerComponentsBuilder {
   public PeerComponents build() {
     return new PeerComponents(
         network,
-        journal,
+        store,
         new FakeLedger(),
         catalog,
         worker,

@@ -12,7 +12,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry in the history of a job. The journal has the history, and {@link Job} is the state after
+ * An entry in the history of a job. The store has the history, and {@link Job} is the state after
  * it. One entry may describe several steps of the protocol: {@link Awarded} also has the offer and
  * the bids that led to the award.
  */
@@ -24,7 +24,7 @@ public sealed interface JobEvent {
 
   /**
    * Whether other peers control how often this entry occurs. Such entries are dropped when the
-   * journal falls behind.
+   * store falls behind.
    */
   default boolean isRepetitive() {
     return this instanceof BidRefused

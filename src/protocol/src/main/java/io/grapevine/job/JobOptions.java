@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What a client chooses for a job besides its type and payload. The value is read once and carried
- * whole, from the request to the journal.
+ * whole, from the request to the store.
  *
  * @param timeout for the whole job, from when it first becomes due to its outcome; absent in a
  *     request for the default of the requester

@@ -111,7 +111,7 @@ final class Dispatcher {
   private final FairQueue fairQueue;
 
   private final Backlog backlog;
-  private final Allowances allowances;
+  private final StartBudgets startBudgets;
   private final Matching matching;
   private final Effects effects;
   private final Function<JobId, WaitingJob> jobs;
@@ -166,7 +166,7 @@ final class Dispatcher {
       Predicate<Kind> isAnnounced,
       JobQueue queue,
       Backlog backlog,
-      Allowances allowances,
+      StartBudgets startBudgets,
       Matching matching,
       Effects effects,
       Function<JobId, WaitingJob> jobs,
@@ -175,7 +175,7 @@ final class Dispatcher {
     this.random = random;
     this.queue = queue;
     this.backlog = backlog;
-    this.allowances = allowances;
+    this.startBudgets = startBudgets;
     this.fairQueue = queue.fairQueue();
     this.self = self;
     this.capable = capable;
@@ -186,12 +186,12 @@ final class Dispatcher {
     this.awarder = awarder;
   }
 
-  Allowances allowances() {
-    return allowances;
+  StartBudgets startBudgets() {
+    return startBudgets;
   }
 
   private boolean isAllowed(WaitingJob job) {
-    return allowances.of(job.spec()).allowsStart();
+    return startBudgets.of(job.spec()).allowsStart();
   }
 
   /** The workers for a kind of job. */
@@ -215,9 +215,9 @@ final class Dispatcher {
   }
 
   /** Lets the kinds that wait for a rate limit compete for its new starts. */
-  void allowancesChanged() {
+  void startBudgetsChanged() {
     unlikely.kinds().stream()
-        .filter(kind -> allowances.hasRateLimit(kind.type()))
+        .filter(kind -> startBudgets.hasRateLimit(kind.type()))
         .forEach(watched::add);
     changed();
   }
@@ -294,7 +294,7 @@ final class Dispatcher {
     Set<Kind> rivals = new LinkedHashSet<>();
     for (Kind kind : watched) {
       // A kind that can start nothing now needs no place in the order of the others.
-      if (free(kind, now) > 0 || allowances.hasRateLimit(kind.type())) {
+      if (free(kind, now) > 0 || startBudgets.hasRateLimit(kind.type())) {
         rivals.add(kind);
       } else {
         serve(new LinkedHashSet<>(Set.of(kind)), unserved, now);
@@ -336,7 +336,8 @@ final class Dispatcher {
     asking()
         .filter(
             kind ->
-                (mayAsk && !now.isBefore(nextOffer(kind))) || allowances.hasRateLimit(kind.type()))
+                (mayAsk && !now.isBefore(nextOffer(kind)))
+                    || startBudgets.hasRateLimit(kind.type()))
         .forEach(watched::add);
     for (Kind kind : List.copyOf(watched)) {
       WaitingJob first = first(kind);
@@ -414,7 +415,7 @@ final class Dispatcher {
       JobId id = next.get();
       WaitingJob job = jobs.apply(id);
       Kind kind = fairQueue.queueOf(id).orElseThrow().kind();
-      boolean hasRateLimit = allowances.of(job.spec()).hasRateLimit();
+      boolean hasRateLimit = startBudgets.of(job.spec()).hasRateLimit();
       // A live job must not depend on the store, so it never waits for the turn of a stored one.
       boolean isBehind =
           !job.spec().isLive() && (claiming.contains(kind) || stopped.contains(kind.type()));
@@ -490,7 +491,7 @@ final class Dispatcher {
       count /= 2;
     }
     backlog.granted(lane, grant(lane, worker, count, now));
-    allowances.started(lane.spec(), count);
+    startBudgets.started(lane.spec(), count);
     granted.add(lane);
     // Only the scheduler can pace the starts at a throttled worker.
     if (registry.throttle().isLimited(worker.id(), now)) {
@@ -516,13 +517,13 @@ final class Dispatcher {
   /** Takes back the credit of a claim that the store has given to no job. */
   void release(SchedulerEffect.Claim claim, Grant grant, Instant now) {
     registry(Kind.of(claim.sample())).release(grant, now);
-    allowances.started(claim.sample(), -1);
+    startBudgets.started(claim.sample(), -1);
   }
 
   /** Credit for a new job, if a slot is ready and no other job competes for it or for its rate. */
   Optional<Grant> grantIfAlone(JobSpec job, Instant now) {
     boolean isAlone =
-        waiting(job) == 0 && !allowances.of(job).hasRateLimit() && !backlog.hasJobsAhead(job);
+        waiting(job) == 0 && !startBudgets.of(job).hasRateLimit() && !backlog.hasJobsAhead(job);
     return isAlone ? grantOutOfTurn(() -> job, now) : Optional.empty();
   }
 
@@ -563,7 +564,7 @@ final class Dispatcher {
   }
 
   private boolean mayBeHeld(WaitingJob job) {
-    return job.mayBeHeld() && !allowances.of(job.spec()).hasRateLimit();
+    return job.mayBeHeld() && !startBudgets.of(job.spec()).hasRateLimit();
   }
 
   private void satisfied(Kind kind) {
@@ -729,7 +730,7 @@ final class Dispatcher {
             .toList();
     Cause cause;
     if (!isAllowed(waiting)) {
-      cause = allowances.of(job).isPaused() ? Cause.PAUSED : Cause.RATE_LIMIT;
+      cause = startBudgets.of(job).isPaused() ? Cause.PAUSED : Cause.RATE_LIMIT;
     } else if (!fairQueue.has(id) || (allowed.isEmpty() && !able.isEmpty())) {
       cause = Cause.RETRY;
     } else if (!queue.mayStart(id)) {

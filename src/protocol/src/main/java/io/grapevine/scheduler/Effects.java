@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class Effects {
   private final int maxWrites;
 
-  /** The number of writes of each job that the journal has not answered. */
+  /** The number of writes of each job that the store has not answered. */
   private final Map<JobId, Integer> unanswered = new LinkedHashMap<>();
 
   private List<SchedulerEffect> effects = new ArrayList<>();
@@ -66,13 +66,13 @@ final class Effects {
     return ++latestWrite;
   }
 
-  /** The journal has answered one write of this job. */
+  /** The store has answered one write of this job. */
   void answered(JobId job) {
     unwritten--;
     unanswered.computeIfPresent(job, (_, count) -> count == 1 ? null : count - 1);
   }
 
-  /** Whether a write of this job waits for the journal. */
+  /** Whether a write of this job waits for the store. */
   boolean isWriting(JobId job) {
     return unanswered.containsKey(job);
   }
@@ -81,7 +81,7 @@ final class Effects {
     return unwritten;
   }
 
-  /** Whether too many writes wait for the journal. */
+  /** Whether too many writes wait for the store. */
   boolean isBehind() {
     return unwritten >= maxWrites;
   }

@@ -4,7 +4,6 @@ import static io.grapevine.limits.Comparables.max;
 import static io.grapevine.limits.Comparables.min;
 import static java.util.Objects.requireNonNullElse;
 
-import io.grapevine.job.Allowance;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.BackoffPolicy;
@@ -22,6 +21,7 @@ import io.grapevine.job.Outcome;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
+import io.grapevine.job.StartBudget;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.job.message.Offer;
 import io.grapevine.libp2p.peer.PeerId;
@@ -195,7 +195,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
   /** Lets the timeout of a job without a worker count from the end of its queue's latest pause. */
   void allowForPause() {
     dispatcher
-        .allowances()
+        .startBudgets()
         .timeoutStart(spec, now())
         .filter(_ -> !hasWorker())
         .ifPresent(start -> deadline = max(deadline, start.plus(spec.timeout())));
@@ -292,7 +292,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
 
   /** Takes the job back from a worker that still holds it, if its queue is paused. */
   void recallIfPaused() {
-    if (dispatcher.allowances().of(spec).isPaused() && !isOver()) {
+    if (dispatcher.startBudgets().of(spec).isPaused() && !isOver()) {
       attempts
           .first(each -> each.mayWait && each.phase == Phase.RUNNING && !each.isFinished)
           .flatMap(detector::recall)
@@ -450,13 +450,13 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
    * No offers go out while a rate is used up, so a lack of bids then says nothing of the workers.
    */
   private boolean isHeldBackByRate() {
-    Allowance allowance = dispatcher.allowances().of(spec);
-    return !allowance.allowsStart()
-        || (allowance.hasRateLimit() && !registry.offers().isRecent(now()));
+    StartBudget startBudget = dispatcher.startBudgets().of(spec);
+    return !startBudget.allowsStart()
+        || (startBudget.hasRateLimit() && !registry.offers().isRecent(now()));
   }
 
   void end(Outcome outcome, @Nullable Content result) {
-    long reward = dispatcher.allowances().of(spec).reward();
+    long reward = dispatcher.startBudgets().of(spec).reward();
     Outcome rewarded =
         result == null || outcome.worker() == null ? outcome : outcome.withReward(reward);
     if (result != null && spec.isPlain() && ListTypes.isChildren(result.mediaType())) {
@@ -498,7 +498,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
     }
     JobEvent.Awarded award =
         grant.award(new AttemptId(spec.id(), attempts.all().size() + 1), now());
-    dispatcher.allowances().started(spec, 1);
+    dispatcher.startBudgets().started(spec, 1);
     writeAhead.record(award);
     begin(award);
   }

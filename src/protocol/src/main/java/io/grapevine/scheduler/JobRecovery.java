@@ -11,8 +11,8 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Jobs that wait until the scheduler has read their histories from the journal. This is the only
- * place where it is unknown what the journal has of a job: a write that failed may have been
+ * Jobs that wait until the scheduler has read their histories from the store. This is the only
+ * place where it is unknown what the store has of a job: a write that failed may have been
  * committed all the same. A write that is merely slow leaves no such doubt, because it has no
  * timeout and its job waits for the answer.
  *
@@ -46,7 +46,7 @@ final class JobRecovery {
     REFUSED,
     /** Its state machine failed because of a defect, and the job has to end. */
     FAULTED,
-    /** Bytes that it needs are damaged in the journal, and the job has to end. */
+    /** Bytes that it needs are damaged in the store, and the job has to end. */
     DAMAGED;
 
     boolean endsJob() {
@@ -58,7 +58,7 @@ final class JobRecovery {
   void add(JobId job, Reason reason, Instant now) {
     jobs.put(job, reason);
     requested.remove(job);
-    // After a defect or a refusal the journal works, so there is no reason to wait.
+    // After a defect or a refusal the store works, so there is no reason to wait.
     Instant at = reason.endsJob() || reason == Reason.REFUSED ? now : now.plus(PAUSE);
     next = Optional.of(next.filter(at::isAfter).orElse(at));
   }

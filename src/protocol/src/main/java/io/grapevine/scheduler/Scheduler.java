@@ -68,9 +68,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A lone job that finds a slot ready skips the queue, and is written together with its award. No
  * message leaves before what it depends on is durable; {@link WriteAhead} has these rules.
  *
- * <p>The journal is the truth, and the state in memory is a cache of it. A write has no timeout:
- * its job waits for the answer, however slow the disk is. If a write fails, or this peer's lease on
- * a shared store expires, the affected jobs are dropped from memory while their workers continue.
+ * <p>The store is the truth, and the state in memory is a cache of it. A write has no timeout: its
+ * job waits for the answer, however slow the disk is. If a write fails, or this peer's lease on a
+ * shared store expires, the affected jobs are dropped from memory while their workers continue.
  * {@link JobRecovery} reads their histories again later, and they resume exactly as after a
  * restart. An exception in the state machine of one job fails that job and no other.
  *
@@ -97,7 +97,7 @@ public final class Scheduler {
   private final FairQueue fairQueue;
   private final Dispatcher dispatcher;
   private final Backlog backlog;
-  private final Allowances allowances = new Allowances();
+  private final StartBudgets startBudgets = new StartBudgets();
   private final JobRecovery recovery = new JobRecovery();
   private final Deadlines<JobId> deadlines = new Deadlines<>();
 
@@ -159,7 +159,7 @@ public final class Scheduler {
             isAnnounced,
             queue,
             backlog,
-            allowances,
+            startBudgets,
             matching,
             effects,
             this::waiting,
@@ -201,8 +201,8 @@ public final class Scheduler {
       case SchedulerEvent.StoreFailed(var job, var write) -> storeFailed(job, write);
       case SchedulerEvent.AwardRefused it -> awardRefused(it.job());
       case SchedulerEvent.QueuesSeen(var all) -> {
-        allowances.seen(all, now);
-        dispatcher.allowancesChanged();
+        startBudgets.seen(all, now);
+        dispatcher.startBudgetsChanged();
         jobs.values().stream()
             .filter(job -> isPaused(job.spec) && job.hasWorker())
             .toList()
@@ -298,7 +298,7 @@ public final class Scheduler {
 
   /** Whether the queue of a job is paused, whichever requester has that job. */
   public boolean isPaused(JobSpec job) {
-    return allowances.of(job).isPaused();
+    return startBudgets.of(job).isPaused();
   }
 
   private WaitReason waitReason(JobId id, List<Refusal> limits, Instant now) {
@@ -332,7 +332,7 @@ public final class Scheduler {
   }
 
   /**
-   * Whether jobs are still awarded. A draining requester with a durable journal leaves its waiting
+   * Whether jobs are still awarded. A draining requester with a durable store leaves its waiting
    * jobs there instead.
    */
   private boolean awardsJobs() {
@@ -447,7 +447,7 @@ public final class Scheduler {
       admissions.remove(id);
       admitted(admission.entry());
     } else {
-      step(id, "what waited for the journal", job -> job.writeAhead.stored(write));
+      step(id, "what waited for the store", job -> job.writeAhead.stored(write));
     }
   }
 
@@ -455,7 +455,7 @@ public final class Scheduler {
     JobId id = entry.job();
     effects.add(new SchedulerEffect.Notify(entry));
     if (!queue.has(id)) {
-      // It was suspended while it was being written, and is in the journal after all.
+      // It was suspended while it was being written, and is in the store after all.
       recovery.add(id, JobRecovery.Reason.SUSPENDED, effects.now());
       return;
     }
@@ -482,7 +482,7 @@ public final class Scheduler {
   private void awardRefused(JobId id) {
     effects.answered(id);
     if (jobs.containsKey(id)) {
-      allowances.refused(job(id).spec);
+      startBudgets.refused(job(id).spec);
       suspend(job(id).spec);
       recovery.add(id, JobRecovery.Reason.REFUSED, effects.now());
     }
@@ -495,7 +495,7 @@ public final class Scheduler {
     cancellations.remove(id);
   }
 
-  /** Removes a job whose submission is not in the journal, and frees its slot. */
+  /** Removes a job whose submission is not in the store, and frees its slot. */
   private void withdraw(JobId id) {
     if (admissions.remove(id) != null) {
       remove(id);
@@ -649,7 +649,7 @@ public final class Scheduler {
     finish(spec);
   }
 
-  /** Removes a job that is over or is left to the journal. */
+  /** Removes a job that is over or is left to the store. */
   private void finish(JobSpec spec) {
     dispatcher.registry(Kind.of(spec)).throttle().left(spec.id(), effects.now());
     remove(spec.id());
@@ -810,7 +810,7 @@ public final class Scheduler {
         .filter(grant -> !used.contains(grant.token()))
         .forEach(grant -> dispatcher.release(asked.claim(), grant, effects.now()));
     if (answer.rest() == SchedulerEvent.Claimed.Rest.LIMITED) {
-      allowances.refused(asked.claim().sample());
+      startBudgets.refused(asked.claim().sample());
     }
     boolean keepsTurn = awardsJobs();
     for (SchedulerEvent.Recovered job : answer.jobs()) {

@@ -15,7 +15,7 @@ import java.time.Duration;
  * @param reconnect how long to redial a worker that may still have a job
  * @param queue limits of the jobs in memory
  * @param durable whether jobs survive the end of the process
- * @param maxWrites entries that may wait for the journal before new jobs are rejected
+ * @param maxWrites entries that may wait for the store before new jobs are rejected
  */
 public record SchedulerConfig(
     PeerId self,

@@ -178,7 +178,7 @@ public sealed interface SchedulerEffect {
   record EntryDropped(JobEvent event) implements SchedulerEffect {}
 
   /**
-   * The scheduler continues a job of the journal.
+   * The scheduler continues a job of the store.
    *
    * @param isClaim whether the job comes from the queue in the store, as opposed to an interruption
    */
@@ -194,7 +194,7 @@ public sealed interface SchedulerEffect {
   enum Rejection {
     /** The peer is about to stop. */
     STOPPING,
-    /** Too many writes wait, or the journal does not accept any. */
+    /** Too many writes wait, or the store does not accept any. */
     STORE_UNAVAILABLE,
     /** Too many live jobs wait in the memory of this requester. */
     QUEUE_FULL

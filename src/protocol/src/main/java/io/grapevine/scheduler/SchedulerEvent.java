@@ -1,6 +1,5 @@
 package io.grapevine.scheduler;
 
-import io.grapevine.job.Allowance;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
@@ -10,6 +9,7 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Refusal;
+import io.grapevine.job.StartBudget;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Bid;
@@ -75,22 +75,22 @@ public sealed interface SchedulerEvent {
    */
   record Disowned(Set<JobId> jobs) implements SchedulerEvent {}
 
-  /** The journal has stored an entry and all earlier ones of that job. */
+  /** The store has stored an entry and all earlier ones of that job. */
   record Stored(JobId job, long write) implements SchedulerEvent {}
 
-  /** The journal could not store an entry, or it is unknown whether it did. */
+  /** The store could not store an entry, or it is unknown whether it did. */
   record StoreFailed(JobId job, long write) implements SchedulerEvent {}
 
   /**
-   * The journal has not stored an award, or an entry behind it, because the job's queue is paused
-   * or at its rate limit.
+   * The store has not stored an award, or an entry behind it, because the job's queue is paused or
+   * at its rate limit.
    */
   record AwardRefused(JobId job, long write) implements SchedulerEvent {}
 
   /** What the queues that have rules allow now. All others allow everything. */
-  record QueuesSeen(Map<WorkType, Allowance> allowances) implements SchedulerEvent {}
+  record QueuesSeen(Map<WorkType, StartBudget> startBudgets) implements SchedulerEvent {}
 
-  /** The journal has another job with the same idempotency key, so this job is not stored. */
+  /** The store has another job with the same idempotency key, so this job is not stored. */
   record Duplicate(JobId job) implements SchedulerEvent {}
 
   /**
@@ -117,7 +117,7 @@ public sealed interface SchedulerEvent {
   record CancelRequested(JobId job, String reason) implements SchedulerEvent {}
 
   /**
-   * The journal has an unfinished job for this requester: after a start, a take-over or a claim.
+   * The store has an unfinished job for this requester: after a start, a take-over or a claim.
    *
    * @param cancellation applies before the job can get a worker; absent if none is stored
    * @param timeLeft of the job's timeout, which may be negative; present only after a claim
@@ -136,13 +136,13 @@ public sealed interface SchedulerEvent {
    * The answer to {@link SchedulerEffect.ReadHistories}.
    *
    * @param jobs that were asked for
-   * @param histories of them; one that is missing is not in the journal, or belongs to another
+   * @param histories of them; one that is missing is not in the store, or belongs to another
    *     requester
    */
   record HistoriesRead(Set<JobId> jobs, Map<JobId, List<JobEvent>> histories)
       implements SchedulerEvent {}
 
-  /** The journal cannot be read now; the scheduler asks again later. */
+  /** The store cannot be read now; the scheduler asks again later. */
   record ReadFailed(SchedulerEffect request) implements SchedulerEvent {}
 
   /** An effect for this job failed because of a defect. Only this job ends. */
@@ -158,7 +158,7 @@ public sealed interface SchedulerEvent {
   record OwnershipRegained() implements SchedulerEvent {}
 
   /**
-   * The peer is about to stop. New jobs are rejected. With a durable journal, jobs without a worker
+   * The peer is about to stop. New jobs are rejected. With a durable store, jobs without a worker
    * return to it for the next start or another requester.
    */
   record Drain() implements SchedulerEvent {}

@@ -9,8 +9,8 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.limits.AdaptiveRateLimit;
 import io.grapevine.limits.BoundedMap;
-import io.grapevine.limits.Pace;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashSet;
@@ -21,9 +21,9 @@ import java.util.Set;
 
 /**
  * Holds back the awards of one kind of job while workers report a rate limit. Workers may share an
- * API key or IP address, so those that recently reported a limit share one {@link Pace} and take
- * turns. Other workers are not throttled: they may have no such limit, and a worker that lies
- * cannot stop them.
+ * API key or IP address, so those that recently reported a limit share one {@link
+ * AdaptiveRateLimit} and take turns. Other workers are not throttled: they may have no such limit,
+ * and a worker that lies cannot stop them.
  *
  * <p>A pause lasts only as long as a job that was refused still waits. So cancelling the job that
  * got {@code Retry-After: 7200} lets the others of its kind try again.
@@ -37,7 +37,7 @@ final class Throttle {
   /** The unfinished jobs that a limit has refused. */
   private final Set<JobId> refused = new LinkedHashSet<>();
 
-  private Pace<Attempt> pace = new Pace<>(Duration.ZERO);
+  private AdaptiveRateLimit<Attempt> pace = new AdaptiveRateLimit<>(Duration.ZERO);
 
   /**
    * A worker's latest report of a rate limit.
@@ -51,7 +51,7 @@ final class Throttle {
     if (!reports.isEmpty()) {
       reports.values().removeIf(report -> !now.isBefore(report.until()));
       if (reports.isEmpty()) {
-        pace = new Pace<>(Duration.ZERO);
+        pace = new AdaptiveRateLimit<>(Duration.ZERO);
       }
     }
     pace.started(attempt, now);
@@ -81,7 +81,7 @@ final class Throttle {
   void left(JobId job, Instant now) {
     if (refused.remove(job) && refused.isEmpty() && now.isBefore(pausedUntil())) {
       reports.clear();
-      pace = new Pace<>(Duration.ZERO);
+      pace = new AdaptiveRateLimit<>(Duration.ZERO);
     }
   }
 

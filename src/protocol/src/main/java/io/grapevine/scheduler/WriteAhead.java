@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The entries and messages of one job. Entries are written at once. Messages leave in order, each
- * when the journal has the entries that it depends on:
+ * when the store has the entries that it depends on:
  *
  * <ul>
  *   <li>An award is sent only when it is durable. So a worker never sees an attempt that the store
@@ -92,7 +92,7 @@ final class WriteAhead {
     }
   }
 
-  /** The journal has stored this write and all before it. */
+  /** The store has stored this write and all before it. */
   void stored(long write) {
     while (!unwritten.isEmpty() && unwritten.element().write() <= write) {
       effects.add(new SchedulerEffect.Notify(unwritten.remove().event()));
@@ -121,7 +121,7 @@ final class WriteAhead {
     }
   }
 
-  /** Writes a change of contact even if the journal is behind, since nothing would repeat it. */
+  /** Writes a change of contact even if the store is behind, since nothing would repeat it. */
   void recordContact(JobEvent.ContactChanged change) {
     write(change, null);
   }

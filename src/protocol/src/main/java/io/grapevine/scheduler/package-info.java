@@ -5,9 +5,9 @@
  * whose turn it is, {@link io.grapevine.scheduler.Matching} chooses the worker, and {@link
  * io.grapevine.scheduler.Offers} asks for slots. {@link io.grapevine.scheduler.JobAttempts} runs
  * the attempts of one job, {@link io.grapevine.scheduler.FailureDetector} decides when a worker is
- * lost, {@link io.grapevine.scheduler.WriteAhead} delays its messages until the journal has what
- * they depend on, and {@link io.grapevine.scheduler.JobRecovery} has the jobs that wait for a
- * journal that failed.
+ * lost, {@link io.grapevine.scheduler.WriteAhead} delays its messages until the store has what they
+ * depend on, and {@link io.grapevine.scheduler.JobRecovery} has the jobs that wait for a store that
+ * failed.
  */
 @NullMarked
 package io.grapevine.scheduler;

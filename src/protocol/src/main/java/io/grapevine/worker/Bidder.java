@@ -247,7 +247,7 @@ final class Bidder {
     }
     demand.offer = offer;
     demand.readiness = readiness;
-    demand.needs = Needs.of(offer.requirements(), attributes(readiness));
+    demand.needs = ResourceShares.of(offer.requirements(), attributes(readiness));
     demand.isRefused = false;
     heard(demand, offer.jobs());
     boolean isAnswered = grantFree().contains(demand);

@@ -14,7 +14,7 @@ final class Demand {
 
   Offer offer;
   Readiness readiness;
-  Needs needs = new Needs(Map.of());
+  ResourceShares needs = new ResourceShares(Map.of());
 
   /** Whether the latest offer was refused, so that no more slots are granted. */
   boolean isRefused;

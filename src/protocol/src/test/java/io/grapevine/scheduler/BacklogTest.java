@@ -6,12 +6,12 @@ import static io.grapevine.testing.JobSamples.content;
 import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.Allowance;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Priority;
+import io.grapevine.job.StartBudget;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Bid;
@@ -136,7 +136,7 @@ class BacklogTest {
   @Test
   void emptyClaimUsesNoPartOfARate() {
     fixture.handle(
-        new SchedulerEvent.QueuesSeen(Map.of(ECHO, new Allowance(false, null, 1, 1, 0))));
+        new SchedulerEvent.QueuesSeen(Map.of(ECHO, new StartBudget(false, null, 1, 1, 0))));
     fixture.handle(new Claimed(openClaim().lane(), List.of(), Claimed.Rest.NONE));
     fixture.submit(2);
     assertThat(claims()).containsExactly(1, 1);
@@ -338,7 +338,7 @@ class BacklogTest {
   }
 
   private static List<JobEvent> history(SchedulerFixture of, int number) {
-    return of.journal.getOrDefault(job(number), List.of());
+    return of.store.getOrDefault(job(number), List.of());
   }
 
   private static JobSpec plain(int number) {

@@ -3,7 +3,6 @@ package io.grapevine.scheduler;
 import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.Allowance;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
@@ -12,6 +11,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.StartBudget;
 import io.grapevine.job.Usage;
 import io.grapevine.job.message.Bid;
 import io.grapevine.job.message.DeclineReason;
@@ -286,7 +286,7 @@ class CreditTest {
   void pauseRecallsAHeldJobWhichSpendsNoAttempt() {
     JobFixture job = recalled();
     job.declined(1, DeclineReason.NO_CAPACITY);
-    job.allowances.seen(Map.of(), job.now);
+    job.startBudgets.seen(Map.of(), job.now);
     assertThat(job.award(2).confirmed(2).workFailed(2, true).wantsSlot()).isTrue();
   }
 
@@ -313,7 +313,7 @@ class CreditTest {
 
   private static JobFixture recalled() {
     JobFixture job = held();
-    job.allowances.seen(Map.of(JobSamples.ECHO, new Allowance(true, null, 0, 0, 0)), job.now);
+    job.startBudgets.seen(Map.of(JobSamples.ECHO, new StartBudget(true, null, 0, 0, 0)), job.now);
     assertThat(job.heartbeat(1).dial().mayWait()).isFalse();
     return job;
   }

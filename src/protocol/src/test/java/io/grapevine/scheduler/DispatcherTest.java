@@ -170,7 +170,7 @@ class DispatcherTest {
         kind -> !unannounced.contains(kind),
         queue,
         new Backlog(queue, effects),
-        new Allowances(),
+        new StartBudgets(),
         new Matching(config.policy(), _ -> 0),
         effects,
         id -> JobFixture.of(others.getOrDefault(id, waiting)).attempts,

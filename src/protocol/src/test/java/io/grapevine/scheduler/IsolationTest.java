@@ -9,13 +9,13 @@ import static io.grapevine.testing.JobSamples.content;
 import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.Allowance;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Kind;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Priority;
+import io.grapevine.job.StartBudget;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Offer;
 import io.grapevine.job.selection.Comparison;
@@ -236,11 +236,11 @@ class IsolationTest {
   /** Plays a rate limit of one start in each period, once the stored jobs have been seen. */
   private void allowStarts(int count, Duration period) {
     fixture.handle(
-        new SchedulerEvent.QueuesSeen(Map.of(ECHO, new Allowance(false, null, 0, 1, 0))));
+        new SchedulerEvent.QueuesSeen(Map.of(ECHO, new StartBudget(false, null, 0, 1, 0))));
     fixture.run(SECOND);
     for (int start = 0; start < count; start++) {
       fixture.handle(
-          new SchedulerEvent.QueuesSeen(Map.of(ECHO, new Allowance(false, null, 1, 1, 0))));
+          new SchedulerEvent.QueuesSeen(Map.of(ECHO, new StartBudget(false, null, 1, 1, 0))));
       fixture.run(period);
     }
   }

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The attempts of one job in virtual time. Workers and attempts are numbers, and each action of the
- * job is one short line. The journal stores at once.
+ * job is one short line. The store stores at once.
  */
 final class JobFixture {
   static final int REQUESTER = 100;
@@ -46,7 +46,7 @@ final class JobFixture {
   final SchedulerConfig config;
   final JobAttempts attempts;
   final WorkerRegistry registry;
-  final Allowances allowances;
+  final StartBudgets startBudgets;
   Instant now = START;
   private final int requester;
   private final List<JobEvent> history;
@@ -67,7 +67,7 @@ final class JobFixture {
     this.config = Settings.scheduler(peer(requester));
 
     Dispatcher dispatcher = dispatcher(config, new JobQueue(config.queue()), effects);
-    this.allowances = dispatcher.allowances();
+    this.startBudgets = dispatcher.startBudgets();
     this.registry = dispatcher.registry(Kind.of(spec));
     this.attempts = JobAttempts.of(spec, START, config, dispatcher, effects, () -> {});
   }
@@ -79,7 +79,7 @@ final class JobFixture {
         _ -> true,
         queue,
         new Backlog(queue, effects),
-        new Allowances(),
+        new StartBudgets(),
         new Matching(config.policy(), _ -> 0),
         effects,
         _ -> fail("tests make the awards"),
@@ -268,11 +268,11 @@ final class JobFixture {
   }
 
   /** A requester continues the job from this history. */
-  JobFixture resumed(List<JobEvent> journalled, int by, Duration away) {
-    JobFixture fixture = new JobFixture(spec, by, journalled);
+  JobFixture resumed(List<JobEvent> stored, int by, Duration away) {
+    JobFixture fixture = new JobFixture(spec, by, stored);
     fixture.now = now.plus(away);
     fixture.isDiskSlow = isDiskSlow;
-    return fixture.step(() -> fixture.attempts.resume(journalled));
+    return fixture.step(() -> fixture.attempts.resume(stored));
   }
 
   // What happened

@@ -84,7 +84,7 @@ class MismatchesTest {
   }
 
   private Outcome outcome(int job) {
-    JobEvent last = requireNonNull(fixture.journal.get(JobSamples.job(job))).getLast();
+    JobEvent last = requireNonNull(fixture.store.get(JobSamples.job(job))).getLast();
     assertThat(last).isInstanceOf(JobEvent.Concluded.class);
     return ((JobEvent.Concluded) last).outcome();
   }

@@ -5,7 +5,6 @@ import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.Allowance;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.FailureCode;
@@ -13,6 +12,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.StartBudget;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.scheduler.SchedulerFixture.Machine;
 import io.grapevine.testing.JobSamples;
@@ -283,7 +283,8 @@ class PatienceTest {
   @Test
   void overdueJobDoesNotMoveWhileItsQueueIsPaused() {
     Machine first = start();
-    network.handle(new SchedulerEvent.QueuesSeen(Map.of(ECHO, new Allowance(true, null, 0, 0, 0))));
+    network.handle(
+        new SchedulerEvent.QueuesSeen(Map.of(ECHO, new StartBudget(true, null, 0, 0, 0))));
     network.worker(2, 1, SECOND);
     network.lose(first);
     network.run(MINUTE);

@@ -147,7 +147,7 @@ class RetryTest {
   private List<String> triesOf(int maxAttempts, Duration time) {
     fixture.submit(spec(1, maxAttempts, Delivery.AT_LEAST_ONCE));
     fixture.run(time);
-    return fixture.journal.getOrDefault(job(1), List.of()).stream()
+    return fixture.store.getOrDefault(job(1), List.of()).stream()
         .filter(JobEvent.Awarded.class::isInstance)
         .map(JobEvent.Awarded.class::cast)
         .map(

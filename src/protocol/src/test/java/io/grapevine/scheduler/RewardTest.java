@@ -4,9 +4,9 @@ import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.Allowance;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.StartBudget;
 import io.grapevine.testing.JobSamples;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -37,10 +37,10 @@ class RewardTest {
 
   private static JobFixture running(JobSpec spec) {
     JobFixture job = JobFixture.of(spec);
-    job.allowances.seen(
+    job.startBudgets.seen(
         Map.of(
             spec.type(),
-            new Allowance(false, null, Allowance.UNLIMITED, Allowance.UNLIMITED, REWARD)),
+            new StartBudget(false, null, StartBudget.UNLIMITED, StartBudget.UNLIMITED, REWARD)),
         START);
     return job.award(1).confirmed(1);
   }

@@ -61,8 +61,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A scheduler in virtual time, with a journal that stores at once, and workers that bid, run jobs
- * and keep each slot for the next one. A claim takes a millisecond, and the lanes are shown once a
+ * A scheduler in virtual time, with a store that stores at once, and workers that bid, run jobs and
+ * keep each slot for the next one. A claim takes a millisecond, and the lanes are shown once a
  * second while jobs wait in the store.
  */
 final class SchedulerFixture {
@@ -74,8 +74,8 @@ final class SchedulerFixture {
   private static final long MAX_PAYLOAD_SIZE = 8 << 20;
 
   final Scheduler scheduler;
-  final Map<JobId, List<JobEvent>> journal = new LinkedHashMap<>();
-  final StoredLanes stored = new StoredLanes(job -> journal.getOrDefault(job, List.of()));
+  final Map<JobId, List<JobEvent>> store = new LinkedHashMap<>();
+  final StoredLanes stored = new StoredLanes(job -> store.getOrDefault(job, List.of()));
   final List<SchedulerEffect> effects = new ArrayList<>();
   final List<Offer> offers = new ArrayList<>();
 
@@ -270,7 +270,7 @@ final class SchedulerFixture {
   /** Puts a new job into the store, without a word to the scheduler. */
   void store(JobSpec spec) {
     JobEvent entry = new JobEvent.Submitted(spec.id(), now, spec, SELF);
-    journal.put(spec.id(), new ArrayList<>(List.of(entry)));
+    store.put(spec.id(), new ArrayList<>(List.of(entry)));
     addToLane(spec.id(), Duration.ZERO);
   }
 
@@ -335,7 +335,7 @@ final class SchedulerFixture {
   private void carryOut(SchedulerEffect effect, Queue<SchedulerEvent> events) {
     switch (effect) {
       case SchedulerEffect.Write(long write, JobEvent entry, Content _) -> {
-        journal.computeIfAbsent(entry.job(), _ -> new ArrayList<>()).add(entry);
+        store.computeIfAbsent(entry.job(), _ -> new ArrayList<>()).add(entry);
         events.add(new SchedulerEvent.Stored(entry.job(), write));
       }
       case SchedulerEffect.Enqueue(JobEvent.Submitted entry) -> {
@@ -388,7 +388,7 @@ final class SchedulerFixture {
   private SchedulerEvent answer(SchedulerEffect.Claim claim) {
     if (failingClaims == 0) {
       return stored.claim(
-          claim, now, entry -> Objects.requireNonNull(journal.get(entry.job())).add(entry));
+          claim, now, entry -> Objects.requireNonNull(store.get(entry.job())).add(entry));
     }
     failingClaims--;
     return new SchedulerEvent.Claimed(claim.lane(), List.of(), SchedulerEvent.Claimed.Rest.UNKNOWN);
@@ -516,12 +516,12 @@ final class SchedulerFixture {
     if (!stored.has(job(number))) {
       return scheduler.waitReason(job(number), now);
     }
-    JobSpec spec = JobEvent.submission(journal.getOrDefault(job(number), List.of())).spec();
+    JobSpec spec = JobEvent.submission(store.getOrDefault(job(number), List.of())).spec();
     return scheduler.waitReason(Lanes.of(spec), now);
   }
 
   Optional<Outcome> outcome(int job) {
-    List<JobEvent> history = journal.getOrDefault(job(job), List.of());
+    List<JobEvent> history = store.getOrDefault(job(job), List.of());
     return !history.isEmpty() && history.getLast() instanceof JobEvent.Concluded end
         ? Optional.of(end.outcome())
         : Optional.empty();
@@ -529,7 +529,7 @@ final class SchedulerFixture {
 
   /** The number of jobs that succeeded. */
   long succeeded() {
-    return journal.values().stream()
+    return store.values().stream()
         .filter(
             history ->
                 history.getLast() instanceof JobEvent.Concluded end

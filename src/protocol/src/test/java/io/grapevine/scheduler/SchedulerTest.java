@@ -247,7 +247,7 @@ class SchedulerTest {
     fixture.submit(2);
     fixture.run(MOMENT);
 
-    assertThat(fixture.journal.get(job(2)))
+    assertThat(fixture.store.get(job(2)))
         .filteredOn(JobEvent.Awarded.class::isInstance)
         .singleElement(type(JobEvent.Awarded.class))
         .satisfies(
@@ -293,7 +293,7 @@ class SchedulerTest {
     fixture.submit(1);
     assertThat(only(fixture.effects, SchedulerEffect.Rejected.class).reason())
         .isEqualTo(Rejection.STOPPING);
-    assertThat(fixture.journal).isEmpty();
+    assertThat(fixture.store).isEmpty();
   }
 
   @Test
@@ -342,7 +342,7 @@ class SchedulerTest {
     small.submit(3);
     assertThat(only(small.effects, SchedulerEffect.Rejected.class).reason())
         .isEqualTo(Rejection.QUEUE_FULL);
-    assertThat(small.journal).containsOnlyKeys(job(1), job(3));
+    assertThat(small.store).containsOnlyKeys(job(1), job(3));
   }
 
   // Time
@@ -365,7 +365,7 @@ class SchedulerTest {
     fixture.run(SECOND);
     fixture.handle(new SchedulerEvent.Drain());
     assertThat(fixture.scheduler.nextDeadline()).isEmpty();
-    assertThat(fixture.outcome(1)).as("it stays in the journal").isEmpty();
+    assertThat(fixture.outcome(1)).as("it stays in the store").isEmpty();
     assertThat(fixture.scheduler.load().unfinished()).isZero();
   }
 
@@ -382,7 +382,7 @@ class SchedulerTest {
     assertThat(fixture.succeeded()).isOne();
   }
 
-  // Journal
+  // Store
 
   @Test
   void loneJobIsWrittenWithItsAwardAndLeavesWhenBothAreDurable() {
@@ -431,7 +431,7 @@ class SchedulerTest {
     fixture.handle(new SchedulerEvent.OwnershipRegained());
     Set<JobId> read = historiesToRead();
     fixture.handle(new SchedulerEvent.OwnershipLost());
-    fixture.handle(new SchedulerEvent.HistoriesRead(read, Map.copyOf(fixture.journal)));
+    fixture.handle(new SchedulerEvent.HistoriesRead(read, Map.copyOf(fixture.store)));
     fixture.handle(new SchedulerEvent.OwnershipRegained());
     assertThat(historiesToRead()).containsExactly(job(1));
   }
@@ -454,15 +454,15 @@ class SchedulerTest {
     JobEvent entry = writes.getFirst().event();
     writes.forEach(write -> fixture.handle(new SchedulerEvent.StoreFailed(job(1), write.write())));
     fixture.handle(new SchedulerEvent.CancelRequested(job(1), "changed my mind"));
-    Map<JobId, List<JobEvent>> journal = Map.of(job(1), List.of(entry));
-    fixture.handle(new SchedulerEvent.HistoriesRead(historiesToRead(), journal));
+    Map<JobId, List<JobEvent>> store = Map.of(job(1), List.of(entry));
+    fixture.handle(new SchedulerEvent.HistoriesRead(historiesToRead(), store));
     assertThat(fixture.outcome(1).orElseThrow().status()).isEqualTo(JobStatus.CANCELLED);
   }
 
   @Test
   void cancelledJobEndsIfItsOutcomeWasNotStored() {
     fixture.resume(1);
-    Map<JobId, List<JobEvent>> before = Map.of(job(1), List.copyOf(fixture.journal.get(job(1))));
+    Map<JobId, List<JobEvent>> before = Map.of(job(1), List.copyOf(fixture.store.get(job(1))));
     failWrites(new SchedulerEvent.CancelRequested(job(1), "changed my mind"));
     fixture.handle(new SchedulerEvent.HistoriesRead(historiesToRead(), before));
     assertThat(fixture.outcome(1).orElseThrow().status()).isEqualTo(JobStatus.CANCELLED);
@@ -492,7 +492,7 @@ class SchedulerTest {
             job(1),
             List.of(new JobEvent.Resumed(job(1), START, SchedulerFixture.SELF)),
             job(2),
-            List.copyOf(fixture.journal.get(job(2))));
+            List.copyOf(fixture.store.get(job(2))));
     List<SchedulerEffect> effects =
         fixture.scheduler.handle(
             new SchedulerEvent.HistoriesRead(historiesToRead(), histories), fixture.now);
@@ -515,7 +515,7 @@ class SchedulerTest {
   @Test
   void awardThatTheStoreRefusesIsMadeAgainOnlyWhenTheQueueAllowsIt() {
     List<SchedulerEffect.Write> writes = submitBesideAFreeSlot();
-    fixture.journal.put(job(1), new ArrayList<>(List.of(writes.getFirst().event())));
+    fixture.store.put(job(1), new ArrayList<>(List.of(writes.getFirst().event())));
     fixture.handle(new SchedulerEvent.Stored(job(1), writes.getFirst().write()));
     fixture.handle(new SchedulerEvent.AwardRefused(job(1), writes.getLast().write()));
     assertThat(fixture.scheduler.load().active()).isZero();
@@ -580,7 +580,7 @@ class SchedulerTest {
   void runningJobThatIsRecoveredAgainGetsNoSecondLease() {
     startLongJob();
     fixture.worker(2, 1, SECOND);
-    JobEvent submission = fixture.journal.getOrDefault(job(1), List.of()).getFirst();
+    JobEvent submission = fixture.store.getOrDefault(job(1), List.of()).getFirst();
     fixture.handle(new SchedulerEvent.Recovered(List.of(submission)));
     fixture.run(SECOND);
     assertThat(fixture.awards).containsExactly("1 at 1");
@@ -589,7 +589,7 @@ class SchedulerTest {
   @Test
   void jobThatIsRecoveredDuringAWriteWaitsForItsWholeHistory() {
     fixture.resume(1);
-    List<JobEvent> stale = List.copyOf(fixture.journal.getOrDefault(job(1), List.of()));
+    List<JobEvent> stale = List.copyOf(fixture.store.getOrDefault(job(1), List.of()));
     List<SchedulerEffect> cancelled =
         fixture.scheduler.handle(new SchedulerEvent.CancelRequested(job(1), ""), fixture.now);
     fixture.handle(new SchedulerEvent.Recovered(stale));
@@ -619,7 +619,7 @@ class SchedulerTest {
     fixture.handle(new SchedulerEvent.EffectFailed(job(1), "a test", new IllegalStateException()));
     fixture.handle(new SchedulerEvent.Stored(job(1), end.write()));
     readHistories();
-    assertThat(fixture.journal.get(job(1)))
+    assertThat(fixture.store.get(job(1)))
         .filteredOn(JobEvent.Concluded.class::isInstance)
         .containsExactly(end.event());
     assertThat(fixture.effects).doesNotHaveAnyElementsOfTypes(SchedulerEffect.Faulted.class);
@@ -664,18 +664,18 @@ class SchedulerTest {
     fixture.run(MOMENT);
   }
 
-  /** Cancels job 1. The journal stores the outcome, but does not answer the returned write. */
+  /** Cancels job 1. The store stores the outcome, but does not answer the returned write. */
   private SchedulerEffect.Write cancelWithoutAnAnswer() {
     var request = new SchedulerEvent.CancelRequested(job(1), "changed my mind");
     SchedulerEffect.Write end =
         only(fixture.scheduler.handle(request, fixture.now), SchedulerEffect.Write.class);
-    Objects.requireNonNull(fixture.journal.get(job(1))).add(end.event());
+    Objects.requireNonNull(fixture.store.get(job(1))).add(end.event());
     return end;
   }
 
-  /** Waits until the scheduler asks for histories, and answers from the journal. */
+  /** Waits until the scheduler asks for histories, and answers from the store. */
   private void readHistories() {
-    fixture.handle(new SchedulerEvent.HistoriesRead(historiesToRead(), fixture.journal));
+    fixture.handle(new SchedulerEvent.HistoriesRead(historiesToRead(), fixture.store));
   }
 
   /** Submits job 1 when job 9 has left a slot, and returns its writes without answering them. */

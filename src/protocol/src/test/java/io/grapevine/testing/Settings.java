@@ -13,7 +13,7 @@ import java.util.Map;
 public final class Settings {
   private Settings() {}
 
-  /** A scheduler with a durable journal. */
+  /** A scheduler with a durable store. */
   public static SchedulerConfig scheduler(PeerId self) {
     return scheduler(self, queue());
   }

@@ -8,7 +8,7 @@ import static java.util.stream.Collectors.toSet;
 import io.grapevine.coordination.CallbackAdmission;
 import io.grapevine.coordination.CallbackStore;
 import io.grapevine.coordination.CallbackStore.Entry;
-import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.job.CallbackStatus;
@@ -36,9 +36,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Delivers the callbacks of finished jobs, each at least once.
  *
- * <p>The journal stores a callback in the same transaction as the outcome of its job, so there is
- * no moment at which a job has ended and its callback could be forgotten. All state is in the
- * store, and this class only remembers which requests are under way.
+ * <p>The store stores a callback in the same transaction as the outcome of its job, so there is no
+ * moment at which a job has ended and its callback could be forgotten. All state is in the store,
+ * and this class only remembers which requests are under way.
  *
  * <p>Before a request is sent, it is <em>claimed</em>: its attempt is counted, and the next attempt
  * is scheduled for 30 seconds later, like the visibility timeout of a message queue. The result of
@@ -233,7 +233,7 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
             attempt.receiver(),
             status.lastError());
       }
-    } catch (JournalException unavailable) {
+    } catch (StoreAccessException unavailable) {
       LOG.debug("The callback of job {} has to wait for the store", attempt.job(), unavailable);
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
@@ -250,7 +250,7 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
         return new DeliveryResult.Rejected("The job is damaged in the store.");
       }
       return webhooks.post(job.get());
-    } catch (JournalException unavailable) {
+    } catch (StoreAccessException unavailable) {
       throw unavailable;
     } catch (RuntimeException defect) {
       // It counts as a failure, so that it is not tried for ever.

@@ -3,7 +3,7 @@ package io.grapevine.service;
 import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JournalReader;
+import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.KnownWorkTypes;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Queues;
@@ -68,7 +68,7 @@ public final class DashboardService {
           CoordinationService.class,
           Database.class,
           IdentityProperties.class,
-          JournalReader.class,
+          JobReader.class,
           Membership.class,
           NetworkProperties.class,
           OutcomeLedger.class,

@@ -14,7 +14,7 @@ import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.CallbackStatus.State;
 import io.grapevine.job.JobEvent;
 import io.grapevine.storage.jobs.JobStores;
-import io.grapevine.storage.jobs.SqlJobJournal;
+import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.jobs.StoredJobs;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
@@ -56,14 +56,14 @@ class CallbackSenderTest {
   private final InstantSource clock = () -> Objects.requireNonNull(now.get());
   private final Map<String, String> nameServer = new ConcurrentHashMap<>();
   private Database database;
-  private SqlJobJournal journal;
+  private SqlJobStore store;
   private WebhookReceiver receiver;
   private CallbackSender sender;
 
   @BeforeEach
   void open() throws Exception {
     database = Database.open(DatabaseConfig.of(Database.MEMORY));
-    journal = JobStores.open(database, StoredJobs.SELF, StoredJobs.CONFIG, clock);
+    store = JobStores.open(database, StoredJobs.SELF, StoredJobs.CONFIG, clock);
     receiver = new WebhookReceiver();
     sender = startSender();
   }
@@ -72,17 +72,17 @@ class CallbackSenderTest {
   void close() {
     receiver.close();
     sender.close();
-    journal.close();
+    store.close();
     database.close();
   }
 
   @Test
   void callbackIsSignedAndCarriesTheOutcomeButNoResult() {
     var submission = withCallback(submitted(1, Map.of("order", "ö7")), receiver.url());
-    journal.admit(submission, null, null).join();
+    store.admit(submission, null, null).join();
     assertThat(status(1)).isEqualTo(CallbackStatus.WAITING);
     for (JobEvent event : StoredJobs.success(1, content("confidential"))) {
-      journal
+      store
           .append(event, event instanceof JobEvent.Concluded ? content("confidential") : null)
           .join();
     }
@@ -103,11 +103,11 @@ class CallbackSenderTest {
 
   @Test
   void jobWithoutACallbackLeavesNothingInTheOutbox() {
-    journal.admit(submitted(1), null, null).join();
-    journal.append(refused(1), null).join();
+    store.admit(submitted(1), null, null).join();
+    store.append(refused(1), null).join();
 
-    assertThat(storageOf(journal).callbacks().pendingByClient()).isEmpty();
-    assertThat(journal.callbackStatus(journal.find(job(1)).orElseThrow())).isEmpty();
+    assertThat(storageOf(store).callbacks().pendingByClient()).isEmpty();
+    assertThat(store.callbackStatus(store.find(job(1)).orElseThrow())).isEmpty();
   }
 
   @Test
@@ -261,7 +261,7 @@ class CallbackSenderTest {
     sender.close();
     finish(1, url);
 
-    assertThat(storageOf(journal).callbacks().pending(Set.of(), Set.of(), 1).getFirst().receiver())
+    assertThat(storageOf(store).callbacks().pending(Set.of(), Set.of(), 1).getFirst().receiver())
         .isEqualTo(expected);
   }
 
@@ -269,7 +269,7 @@ class CallbackSenderTest {
     TargetPolicy policy = new TargetPolicy(List.of(AllowedTarget.parse("127.0.0.1/32")), Set::of);
     WebhookClient webhooks =
         new WebhookClient(policy, this::resolve, SSLContext.getDefault(), _ -> SECRET, clock);
-    CallbackSender started = new CallbackSender(storageOf(journal).callbacks(), webhooks, clock);
+    CallbackSender started = new CallbackSender(storageOf(store).callbacks(), webhooks, clock);
     started.start();
     return started;
   }
@@ -293,12 +293,12 @@ class CallbackSenderTest {
   }
 
   private CompletableFuture<Void> finishLater(int number, String url) {
-    var _ = journal.admit(withCallback(submitted(number), url), null, null);
-    return journal.append(refused(number), null);
+    var _ = store.admit(withCallback(submitted(number), url), null, null);
+    return store.append(refused(number), null);
   }
 
   private CallbackStatus status(int number) {
-    return journal.callbackStatus(journal.find(job(number)).orElseThrow()).orElseThrow();
+    return store.callbackStatus(store.find(job(number)).orElseThrow()).orElseThrow();
   }
 
   private CallbackStatus awaitStatus(int number, Predicate<CallbackStatus> condition) {

@@ -6,6 +6,7 @@ import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SpecificationVersion;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** The schemas of the contract as a strict client reads them: formats are asserted too. */
 final class ContractSchemas {
@@ -38,5 +39,10 @@ final class ContractSchemas {
         .stream()
         .map(Object::toString)
         .toList();
+  }
+
+  /** The schemas of the contract as it is built in. */
+  public static ContractSchemas ofContract() {
+    return new ContractSchemas(Contract.json("/", Set.of()).toString());
   }
 }

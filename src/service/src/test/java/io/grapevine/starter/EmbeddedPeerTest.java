@@ -18,6 +18,7 @@ import io.grapevine.membership.Rights;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.settings.StartupException;
+import io.grapevine.storage.jobs.TestSupport;
 import io.grapevine.storage.sql.TestPostgres;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkFailedException;
@@ -143,8 +144,8 @@ class EmbeddedPeerTest {
     assertThat(result.as(Greeting.class)).isEqualTo(new Greeting("Hello, Ada"));
     assertThat(new String(result.bytes(), UTF_8)).isEqualTo("{\"text\":\"Hello, Ada\"}");
     assertThat(jobs.await(id, Duration.ZERO).job()).isEqualTo(id);
-    var journal = contexts.getLast().getBean(Peer.class).journal();
-    assertThat(journal.find(ClientViews.internal(id)).orElseThrow().spec().client())
+    var jobStore = contexts.getLast().getBean(Peer.class).store();
+    assertThat(jobStore.find(ClientViews.internal(id)).orElseThrow().spec().client())
         .isEqualTo("shop");
     assertThat(jobs.cancel(id)).isFalse();
   }
@@ -339,7 +340,7 @@ class EmbeddedPeerTest {
       JobId retry =
           new JobId(UUID.fromString(JsonMapper.shared().readTree(answer).get("id").asString()));
       // A retry keeps the time of its job.
-      service.getBean(Peer.class).journal().makeScheduledJobsDue();
+      TestSupport.makeScheduledJobsDue(service.getBean(Peer.class).storage());
       assertThat(jobs.await(retry, PATIENCE).as(Greeting.class).text()).isEqualTo("Hello, Ada");
     }
   }

@@ -1,12 +1,12 @@
 package io.grapevine.starter;
 
-import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
-import io.grapevine.storage.jobs.SqlJobJournal;
+import io.grapevine.storage.jobs.SqlJobStore;
 import java.util.List;
 import java.util.Objects;
 import javax.sql.DataSource;
@@ -21,18 +21,18 @@ import org.springframework.jdbc.core.JdbcTemplate;
  * then, another requester finds the jobs within a second.
  */
 final class DirectInsertion extends JobTransactions {
-  private final SqlJobJournal journal;
+  private final SqlJobStore store;
   private final JdbcTemplate sql;
 
-  DirectInsertion(DataSource dataSource, PeerCoordination peer, SqlJobJournal journal) {
+  DirectInsertion(DataSource dataSource, PeerCoordination peer, SqlJobStore store) {
     super(dataSource, peer);
-    this.journal = journal;
+    this.store = store;
     this.sql = new JdbcTemplate(dataSource);
   }
 
   @Override
   Submission submitInTransaction(JobRequest request) {
-    JobJournal.Key key = request.key().orElse(null);
+    JobStore.Key key = request.key().orElse(null);
     Added earlier = key == null ? null : ofTransaction(key).orElse(null);
     if (earlier != null && !Objects.equals(key, earlier.key())) {
       return new Submission.KeyConflict(earlier.entry().job());
@@ -48,9 +48,8 @@ final class DirectInsertion extends JobTransactions {
             (entry, _) -> new Submission.Accepted(insert(entry, key)));
   }
 
-  private Job insert(JobEvent.Submitted entry, JobJournal.@Nullable Key key) {
-    ConnectionCallback<Runnable> insertion =
-        connection -> journal.insertWith(connection, entry, key);
+  private Job insert(JobEvent.Submitted entry, JobStore.@Nullable Key key) {
+    ConnectionCallback<Runnable> insertion = connection -> store.insertWith(connection, entry, key);
     try {
       add(new Added(entry, key, Objects.requireNonNull(sql.execute(insertion))));
     } catch (BadSqlGrammarException missing) {

@@ -123,13 +123,13 @@ class EmbeddedConfiguration {
       return null;
     }
     if (defaults.isStoreInApplicationDatabase()) {
-      return new DirectInsertion(dataSource, peer.coordination(), peer.journal());
+      return new DirectInsertion(dataSource, peer.coordination(), peer.store());
     }
 
     String storeId = store.network().storeId();
     var table = new OutboxTable(dataSource, storeId);
     return new TransactionalOutbox(
-        dataSource, table, properties, peer.coordination(), peer.journal());
+        dataSource, table, properties, peer.coordination(), peer.store());
   }
 
   @Bean

@@ -43,7 +43,7 @@ final class FailureEvents implements AutoCloseable {
 
   private static void publish(JobId id, PeerCoordination peer, ApplicationContext application) {
     try {
-      peer.journal()
+      peer.store()
           .find(id)
           .ifPresent(
               job ->

@@ -149,7 +149,7 @@ final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
 
   private void reportUnhandled() {
     Instant before = peer.coordination().now().minus(GRACE);
-    Map<WorkType, StoredQueue.Due> waiting = new TreeMap<>(peer.journal().queue().due());
+    Map<WorkType, StoredQueue.Due> waiting = new TreeMap<>(peer.store().queue().due());
     waiting.keySet().removeAll(handlers.concurrency().keySet());
     peer.coordination()
         .workers()

@@ -2,8 +2,8 @@ package io.grapevine.starter;
 
 import static java.util.Objects.requireNonNull;
 
-import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.job.JobEvent;
@@ -47,7 +47,7 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
    *
    * @param afterCommit tells the store of the job
    */
-  record Added(JobEvent.Submitted entry, JobJournal.@Nullable Key key, Runnable afterCommit) {}
+  record Added(JobEvent.Submitted entry, JobStore.@Nullable Key key, Runnable afterCommit) {}
 
   JobTransactions(DataSource dataSource, PeerCoordination peer) {
     this.dataSource = dataSource;
@@ -78,7 +78,7 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
   abstract void committed(List<Added> jobs);
 
   /** Whether a job is not in the store, but may get there. */
-  boolean isOnItsWay(JobId job) {
+  boolean isPending(JobId job) {
     return open.containsKey(job);
   }
 
@@ -107,7 +107,7 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
   }
 
   /** The job of the caller's transaction that has this key. */
-  Optional<Added> ofTransaction(JobJournal.Key key) {
+  Optional<Added> ofTransaction(JobStore.Key key) {
     return Optional.ofNullable(transaction().byKey.get(key.value()));
   }
 

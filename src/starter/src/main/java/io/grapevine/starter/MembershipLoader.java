@@ -10,9 +10,9 @@ import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.membership.Invitation;
 import io.grapevine.membership.MembershipException;
+import io.grapevine.network.membership.JoinClient;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
-import io.grapevine.network.membership.Newcomer;
 import io.grapevine.starter.settings.NetworkProperties;
 import io.grapevine.starter.settings.StartupException;
 import java.io.IOException;
@@ -113,13 +113,13 @@ final class MembershipLoader {
     if (given.ticket() == null) {
       return Membership.unlisted(identity, List.of(given.key()));
     }
-    if (!Newcomer.hasRedeemed(given, identity.peerId(), file)) {
+    if (!JoinClient.hasRedeemed(given, identity.peerId(), file)) {
       List<Multiaddr> addresses =
           properties.bootstrap().isEmpty()
               ? given.addresses()
               : properties.bootstrap().stream().map(Multiaddr::withoutPeer).toList();
       try {
-        Newcomer.join(
+        JoinClient.join(
             new Invitation(given.key(), given.inviter(), addresses, given.ticket()),
             identity,
             file);

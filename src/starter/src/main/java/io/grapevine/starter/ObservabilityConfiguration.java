@@ -119,7 +119,7 @@ class ObservabilityConfiguration {
         STORE_WRITES_FAILED.counts(registry, writer, it -> it.stats().failed());
         STORE_WRITES_WAITING.gauge(registry, () -> writer.stats().queued());
         JOBS_DEAD_DELETED_EARLY.counts(
-            registry, peer.coordination().journal().queue(), StoredQueue::deadJobsDeletedEarly);
+            registry, peer.coordination().store().queue(), StoredQueue::deadJobsDeletedEarly);
       };
     }
   }

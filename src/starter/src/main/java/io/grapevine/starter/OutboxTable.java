@@ -2,8 +2,8 @@ package io.grapevine.starter;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.JobJournal;
-import io.grapevine.coordination.journal.EventCodec;
+import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.store.EventCodec;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -56,10 +56,10 @@ final class OutboxTable {
   private final String storeId;
 
   /** A job in the outbox, with its idempotency key. */
-  record Row(JobSpec job, JobJournal.@Nullable Key key) {}
+  record Row(JobSpec job, JobStore.@Nullable Key key) {}
 
   /** The column {@code job}, as JSON. */
-  private record Stored(int version, String submission, JobJournal.@Nullable Key key) {}
+  private record Stored(int version, String submission, JobStore.@Nullable Key key) {}
 
   /**
    * @param storeId only rows that name this store are seen
@@ -120,7 +120,7 @@ final class OutboxTable {
     }
   }
 
-  void insert(JobEvent.Submitted entry, JobJournal.@Nullable Key key) {
+  void insert(JobEvent.Submitted entry, JobStore.@Nullable Key key) {
     String id = entry.job().toString();
     byte[] job =
         JsonMapper.shared()
@@ -139,7 +139,7 @@ final class OutboxTable {
     return Digest.of((storeId + key).getBytes(UTF_8)).hex();
   }
 
-  Optional<Row> find(JobJournal.Key key) {
+  Optional<Row> find(JobStore.Key key) {
     return rows("job_key = :value", digest(key.value())).stream().findFirst();
   }
 

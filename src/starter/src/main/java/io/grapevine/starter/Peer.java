@@ -15,7 +15,8 @@ import io.grapevine.network.NetworkObserver;
 import io.grapevine.network.PeerNetwork;
 import io.grapevine.network.WorkTypeDirectory;
 import io.grapevine.network.ledgersync.LedgerSync;
-import io.grapevine.storage.jobs.SqlJobJournal;
+import io.grapevine.storage.jobs.JobStorage;
+import io.grapevine.storage.jobs.SqlJobStore;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -50,12 +51,12 @@ public record Peer(
     implements AutoCloseable {
 
   /** Begins to make the children of parents. */
-  void tendParents(ScheduleGuard rights) {
-    storage.tendParents(coordination.childPolicy(rights), limits.spool());
+  void startParentWatch(ScheduleGuard rights) {
+    storage.startParentWatch(coordination.childPolicy(rights), limits.spool());
   }
 
   /** The stored jobs, which leaves out the live ones. */
-  public SqlJobJournal journal() {
+  public SqlJobStore store() {
     return storage.jobs();
   }
 

@@ -1,7 +1,7 @@
 package io.grapevine.starter;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JournalReader;
+import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.KnownWorkTypes;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Queues;
@@ -161,10 +161,10 @@ public class PeerAutoConfiguration {
     return peer.coordination();
   }
 
-  /** Unlike {@link Peer#journal}, this reader also has the live jobs. The peer closes it. */
+  /** Unlike {@link Peer#jobStore}, this reader also has the live jobs. The peer closes it. */
   @Bean(destroyMethod = "")
-  JournalReader grapevineJournalReader(Peer peer) {
-    return peer.coordination().journal();
+  JobReader grapevineJobReader(Peer peer) {
+    return peer.coordination().store();
   }
 
   /** The peer closes the ledger, so Spring must not. */
@@ -185,7 +185,7 @@ public class PeerAutoConfiguration {
     return () -> {
       if (factory.isRequester()) {
         ScheduleGuard rights = guard.getIfAvailable(() -> ScheduleGuard.NONE);
-        peer.tendParents(rights);
+        peer.startParentWatch(rights);
         if (!own.test()) {
           peer.schedules().start(rights);
         }

@@ -28,10 +28,10 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.resources.AccessList;
-import io.grapevine.network.Guests;
 import io.grapevine.network.Libp2pJobNetwork;
 import io.grapevine.network.NetworkConfig;
 import io.grapevine.network.PeerNetwork;
+import io.grapevine.network.PeerPermissions;
 import io.grapevine.network.StackProvider;
 import io.grapevine.network.Topics;
 import io.grapevine.network.WorkTypeDirectory;
@@ -179,13 +179,13 @@ final class PeerFactory {
             roles.contains(Role.WORKER) ? catalog.concurrency() : Collections.emptySortedMap());
     JobStorage storage = openStorage(store, identity.peerId());
     boolean keepsAll = roles.contains(Role.REQUESTER) || jobs.keepAllOutcomes();
-    Guests guests = guests(store, identity.peerId(), location);
-    OutcomeLedger ledger = store.ledger(guests);
+    PeerPermissions permissions = permissions(store, identity.peerId(), location);
+    OutcomeLedger ledger = store.ledger(permissions);
 
     PeerNetwork peers = listen(identity, location, observers);
     Swarm host = peers.host();
     InstantSource clock = store.database().clock();
-    var limits = new NetworkConfig(spool, jobs.allowedWorkers(), guests, keepsAll);
+    var limits = new NetworkConfig(spool, jobs.allowedWorkers(), permissions, keepsAll);
     var exchange = new Libp2pJobNetwork(peers, limits, observers.network(), observers.tracing());
     HandlerRunner runner = runner(work, location, observers);
     runner.setStarting(isEmbedded && location.isFirst());
@@ -215,7 +215,11 @@ final class PeerFactory {
     LedgerSync ledgerSync =
         keepsAll
             ? LedgerSync.start(
-                peers, ledger, guests::isGuest, new MonotonicClock(clock), observers.network())
+                peers,
+                ledger,
+                permissions::isRestricted,
+                new MonotonicClock(clock),
+                observers.network())
             : null;
     if (host instanceof Host own) {
       membership.serve(own, names);
@@ -230,7 +234,7 @@ final class PeerFactory {
             exchange.http(!network.open()),
             observers.network(),
             new WorkTypeDirectory(
-                host, enabledTypes(), coordination::workers, guests, observers.network()),
+                host, enabledTypes(), coordination::workers, permissions, observers.network()),
             storage,
             callbacks,
             ledger,
@@ -250,13 +254,13 @@ final class PeerFactory {
    * A peer needs a lease for full rights if the store is that of an application, or if the settings
    * say so.
    */
-  private Guests guests(Store store, PeerId self, Location location) {
+  private PeerPermissions permissions(Store store, PeerId self, Location location) {
     if (!location.isFirst()
         || (jobs.remoteTypes().isEmpty()
             && (hasOwnNetwork || !StoredMembership.exists(store.network())))) {
-      return new Guests(self, membership, Set.of(), null);
+      return new PeerPermissions(self, membership, Set.of(), null);
     }
-    return new Guests(
+    return new PeerPermissions(
         self,
         membership,
         jobs.remoteTypes(),

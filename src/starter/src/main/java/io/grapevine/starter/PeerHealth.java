@@ -1,6 +1,6 @@
 package io.grapevine.starter;
 
-import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.coordination.machine.MonotonicClock;
 import io.grapevine.starter.settings.NetworkProperties;
@@ -33,10 +33,10 @@ public final class PeerHealth {
 
   public static HealthIndicator store(Peer peer) {
     return () -> {
-      JobJournal.Health store = peer.journal().health();
+      JobStore.Health store = peer.store().health();
       if (store.works()
           && peer.coordination().snapshot().maxActiveJobs() > 0
-          && peer.journal().room().forNewJobs() <= 0) {
+          && peer.store().room().forNewJobs() <= 0) {
         return Health.outOfService()
             .withDetail(
                 "advice",

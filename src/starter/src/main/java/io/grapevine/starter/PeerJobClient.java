@@ -23,12 +23,12 @@ import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JobTrees;
-import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.Retries;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.ScheduleService;
+import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.job.BackoffPolicy;
@@ -179,7 +179,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   private static <T> T ask(Supplier<T> store) {
     try {
       return store.get();
-    } catch (JournalException failed) {
+    } catch (StoreAccessException failed) {
       throw new JobStoreException(failed);
     }
   }
@@ -187,7 +187,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   private static void change(Runnable store) {
     try {
       store.run();
-    } catch (JournalException failed) {
+    } catch (StoreAccessException failed) {
       throw new JobStoreException(failed);
     }
   }
@@ -247,10 +247,10 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
               pause);
       case Submission.OverQuota(String detail, Duration pause) ->
           throw new JobRejectedException(Reason.OVERLOADED, detail, pause);
-      case Submission.StorageUnavailable(var trouble, Duration pause) ->
+      case Submission.StorageUnavailable(var fault, Duration pause) ->
           throw new JobRejectedException(
               Reason.UNAVAILABLE,
-              trouble.sentence()
+              fault.sentence()
                   + " The job may not have been stored. Submit it again; with an idempotency key it"
                   + " stays one job.",
               pause);
@@ -276,7 +276,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   private Optional<Job> stored(JobId id) {
     awaitArrival(id);
-    return ask(() -> service().journal().find(internal(id)));
+    return ask(() -> service().store().find(internal(id)));
   }
 
   private void awaitArrival(JobId id) {
@@ -293,7 +293,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     List<BatchItemResult> items = new ArrayList<>();
     List<JobTrees.Ended> page;
     do {
-      page = ask(() -> service().journal().trees().endedAfter(internal(batch), items.size()));
+      page = ask(() -> service().store().trees().endedAfter(internal(batch), items.size()));
       page.forEach(it -> items.add(new ClientViews.Item(it, parts.get().payloads().json())));
     } while (!page.isEmpty());
     items.sort(Comparator.comparingInt(BatchItemResult::index));
@@ -305,7 +305,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     if (CurrentJob.get()
             .filter(job -> job.handler().concurrency() == WorkHandler.FOUND_BY_WORKER)
             .isPresent()
-        && service().journal().find(internal(id)).filter(job -> job.status().isFinal()).isEmpty()) {
+        && service().store().find(internal(id)).filter(job -> job.status().isFinal()).isEmpty()) {
       throw new IllegalStateException(
           "This handler shares its slots, so waiting for another job could deadlock. Give its"
               + " @JobHandler a concurrency of its own, or submit the next step with after or"
@@ -331,7 +331,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     try {
       // A job enters the store before it leaves the outbox, so the second look cannot miss it.
       Optional<Job> job = stored(id);
-      if (job.isEmpty() && !isOnItsWay(id)) {
+      if (job.isEmpty() && !isPending(id)) {
         job = Optional.of(stored(id).orElseThrow(() -> unknown(id)));
       }
       Outcome outcome = job.map(Job::outcome).orElse(null);
@@ -351,8 +351,8 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     }
   }
 
-  private boolean isOnItsWay(JobId id) {
-    return parts.get().transactions().filter(it -> it.isOnItsWay(internal(id))).isPresent();
+  private boolean isPending(JobId id) {
+    return parts.get().transactions().filter(it -> it.isPending(internal(id))).isPresent();
   }
 
   private JobResult resultOf(Job job, Outcome outcome) {
@@ -360,8 +360,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
       throw new JobFailedException(view(job));
     }
     JobId id = ClientViews.id(job.id());
-    Content content =
-        ask(() -> service().journal().result(job.id())).orElseThrow(() -> unknown(id));
+    Content content = ask(() -> service().store().result(job.id())).orElseThrow(() -> unknown(id));
     return new ClientViews.Result(id, content, parts.get().payloads().json());
   }
 
@@ -464,18 +463,18 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   }
 
   JobPage list(JobQuery query) {
-    return ask(() -> service().journal().list(query));
+    return ask(() -> service().store().list(query));
   }
 
   @Override
   public JobId retry(JobId id) {
     Job dead = stored(id).orElseThrow(() -> unknown(id));
     try {
-      return new Retries(service(), service().journal())
+      return new Retries(service(), service().store())
           .retry(dead, JobOptions.DEFAULTS, request -> accepted(service().submit(request)));
     } catch (Retries.NotRetriedException refused) {
       throw new JobRejectedException(Reason.INVALID, String.valueOf(refused.getMessage()), null);
-    } catch (JournalException failed) {
+    } catch (StoreAccessException failed) {
       throw new JobStoreException(failed);
     }
   }

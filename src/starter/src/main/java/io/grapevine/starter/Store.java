@@ -4,11 +4,12 @@ import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.ResultStore;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.network.Guests;
+import io.grapevine.network.PeerPermissions;
 import io.grapevine.network.wire.OutcomeCodec;
 import io.grapevine.starter.settings.JobProperties;
 import io.grapevine.starter.settings.StorageProperties;
-import io.grapevine.storage.jobs.JournalConfig;
+import io.grapevine.storage.jobs.JobStorage;
+import io.grapevine.storage.jobs.JobStoreConfig;
 import io.grapevine.storage.jobs.SqlPeerNames;
 import io.grapevine.storage.jobs.SqlResultStore;
 import io.grapevine.storage.jobs.StoreNetwork;
@@ -25,7 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The database of a peer, with the retention limits for jobs and outcomes. */
-record Store(Database database, JournalConfig jobsKept, int outcomesKept) implements AutoCloseable {
+record Store(Database database, JobStoreConfig jobsKept, int outcomesKept)
+    implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Store.class);
 
   /** How long a start waits for its database, which may be starting too. */
@@ -60,7 +62,7 @@ record Store(Database database, JournalConfig jobsKept, int outcomesKept) implem
       database.close();
       throw unusable;
     }
-    return new Store(database, properties.toJournal(), jobs.outcomesKept());
+    return new Store(database, properties.toJobStore(), jobs.outcomesKept());
   }
 
   private static Database awaitDatabase(DatabaseConfig config) {
@@ -73,7 +75,7 @@ record Store(Database database, JournalConfig jobsKept, int outcomesKept) implem
         try {
           return Database.open(config);
         } catch (StoreException failed) {
-          if (!failed.mayPass() || System.nanoTime() - deadline > 0) {
+          if (!failed.isTransient() || System.nanoTime() - deadline > 0) {
             throw failed;
           }
           LOG.warn("{} This peer waits for it.", failed.getMessage());
@@ -99,9 +101,12 @@ record Store(Database database, JournalConfig jobsKept, int outcomesKept) implem
     return JobStorage.open(database, self, jobsKept, database.clock());
   }
 
-  OutcomeLedger ledger(Guests guests) {
+  OutcomeLedger ledger(PeerPermissions permissions) {
     return SqlOutcomeLedger.open(
-        database, outcomesKept, it -> !guests.isGuest(it.requester()), OutcomeCodec::read);
+        database,
+        outcomesKept,
+        it -> !permissions.isRestricted(it.requester()),
+        OutcomeCodec::read);
   }
 
   boolean isShared() {

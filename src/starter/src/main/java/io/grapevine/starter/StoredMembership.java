@@ -1,6 +1,6 @@
 package io.grapevine.starter;
 
-import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.membership.Membership;
@@ -57,7 +57,7 @@ final class StoredMembership implements MembershipStore {
     try {
       lastRead = facts.get(STATE).orElse("");
       return HexFormat.of().parseHex(lastRead);
-    } catch (JournalException | IllegalArgumentException failed) {
+    } catch (StoreAccessException | IllegalArgumentException failed) {
       throw new IOException(failed.getMessage(), failed);
     }
   }
@@ -68,7 +68,7 @@ final class StoredMembership implements MembershipStore {
       if (!facts.replace(STATE, lastRead, HexFormat.of().formatHex(state))) {
         throw new IOException("another instance has just changed them");
       }
-    } catch (JournalException failed) {
+    } catch (StoreAccessException failed) {
       throw new IOException(failed.getMessage(), failed);
     }
   }

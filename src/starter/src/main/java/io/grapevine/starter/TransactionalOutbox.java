@@ -1,7 +1,7 @@
 package io.grapevine.starter;
 
-import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.coordination.peer.Admission;
@@ -12,7 +12,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.starter.OutboxTable.Row;
 import io.grapevine.starter.settings.OutboxProperties;
-import io.grapevine.storage.jobs.SqlJobJournal;
+import io.grapevine.storage.jobs.SqlJobStore;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collection;
@@ -66,7 +66,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
   private static final Duration ARRIVAL_LIMIT = Duration.ofSeconds(5);
 
   private final OutboxTable table;
-  private final SqlJobJournal journal;
+  private final SqlJobStore store;
 
   private final Supplier<Optional<String>> missingTable;
 
@@ -92,9 +92,9 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
       OutboxTable table,
       OutboxProperties properties,
       PeerCoordination peer,
-      SqlJobJournal journal) {
+      SqlJobStore store) {
     super(dataSource, peer);
-    this.journal = journal;
+    this.store = store;
     this.table = table;
     this.transactions = new TransactionTemplate(new DataSourceTransactionManager(dataSource));
     // As late as possible, since the application's migrations may create the table.
@@ -132,7 +132,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
   }
 
   private Submission insert(
-      JobRequest request, JobEvent.Submitted entry, JobJournal.@Nullable Key key) {
+      JobRequest request, JobEvent.Submitted entry, JobStore.@Nullable Key key) {
     add(new Added(entry, key, () -> {}));
     table.insert(entry, key);
     // Another transaction with this key may have committed, and its row be gone, since the check.
@@ -144,7 +144,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
     return earlier.orElseGet(() -> new Submission.Accepted(Job.submitted(entry)));
   }
 
-  private Optional<Submission> recall(JobJournal.Key key) {
+  private Optional<Submission> recall(JobStore.Key key) {
     if (missingTable.get().isPresent()) {
       return Optional.empty();
     }
@@ -158,8 +158,8 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
   }
 
   @Override
-  boolean isOnItsWay(JobId job) {
-    return super.isOnItsWay(job) || (missingTable.get().isEmpty() && isInTable(job));
+  boolean isPending(JobId job) {
+    return super.isPending(job) || (missingTable.get().isEmpty() && isInTable(job));
   }
 
   private boolean isInTable(JobId job) {
@@ -195,7 +195,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
     if (!overtakes(row.job()) && relaying.putIfAbsent(id, done) == null) {
       JobEvent.Submitted entry = peer.admission().entry(row.job());
       var _ =
-          journal
+          store
               .relay(entry, row.key())
               .thenRun(
                   () -> {
@@ -213,11 +213,11 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
   /** Whether a predecessor was left behind in the outbox. The store would take it for deleted. */
   private boolean overtakes(JobSpec job) {
     return job.options().predecessors().stream()
-        .anyMatch(other -> !relaying.containsKey(other) && isOnItsWay(other) && !isStored(other));
+        .anyMatch(other -> !relaying.containsKey(other) && isPending(other) && !isStored(other));
   }
 
   private boolean isStored(JobId job) {
-    return peer.journal().find(job).isPresent();
+    return peer.store().find(job).isPresent();
   }
 
   private void sweep() {
@@ -247,7 +247,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
     while (isRunning && !page.isEmpty()) {
       List<JobId> left =
           page.stream()
-              .filter(job -> job.epochMillis() <= youngest && !super.isOnItsWay(job))
+              .filter(job -> job.epochMillis() <= youngest && !super.isPending(job))
               .filter(job -> !relaying.containsKey(job) && !relayed.contains(job))
               .toList();
       // A row that the store refuses stays, and does not hold up those behind it.

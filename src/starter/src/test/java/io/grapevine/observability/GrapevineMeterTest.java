@@ -109,7 +109,7 @@ class GrapevineMeterTest {
     JobStories.failOver(service, job);
     JobStories.deliver(service, job, 2, "application/json", "{}");
     JobMeters meters = new JobMeters(registry, Peers.SELF, "store", Set.of());
-    service.journal().history(job.id()).forEach(meters::jobEvent);
+    service.store().history(job.id()).forEach(meters::jobEvent);
     CoordinationSnapshot snapshot =
         new CoordinationSnapshot(1, 2, 11, 3, 4, 5, 6, 7, new LedgerStats(8, 12, 13), 9, 10);
     PeerGauges gauges = new PeerGauges(() -> snapshot);

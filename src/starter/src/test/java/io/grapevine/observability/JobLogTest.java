@@ -63,7 +63,7 @@ class JobLogTest {
     service.names().heard(Peers.numbered(1), "gpu-box", null);
     Job job = service.given("echo", "1", Map.of());
     JobStories.succeed(service, job, "application/json", "{}");
-    service.journal().history(job.id()).forEach(log::jobEvent);
+    service.store().history(job.id()).forEach(log::jobEvent);
 
     assertThat(texts())
         .containsExactly(
@@ -81,7 +81,7 @@ class JobLogTest {
     for (String type : List.of("resize", "echo", "resize")) {
       Job job = service.given(type, "1", Map.of());
       JobStories.succeed(service, job, "application/json", "{}");
-      service.journal().history(job.id()).forEach(log::jobEvent);
+      service.store().history(job.id()).forEach(log::jobEvent);
     }
 
     log.summarise();
@@ -127,7 +127,7 @@ class JobLogTest {
     JobStories.succeed(service, job, "application/json", "{}");
     JobSpec batch = ofBatch(job.spec(), job.id());
     log.jobEvent(new JobEvent.Submitted(batch.id(), JobStories.NOW, batch, Peers.SELF));
-    log.jobEvent(service.journal().history(job.id()).getLast());
+    log.jobEvent(service.store().history(job.id()).getLast());
 
     assertThat(texts().getLast())
         .isEqualTo("INFO batch %s of type echo succeeded in 0 ms".formatted(job.id()));
@@ -144,7 +144,7 @@ class JobLogTest {
     Job job = service.given("echo", "1", Map.of());
     JobStories.start(service, job);
     JobStories.failOver(service, job);
-    service.journal().history(job.id()).forEach(log::jobEvent);
+    service.store().history(job.id()).forEach(log::jobEvent);
 
     assertThat(texts().getLast())
         .isEqualTo(
@@ -166,7 +166,7 @@ class JobLogTest {
             "NO_CAPACITY",
             null));
     JobStories.award(service, job, 2);
-    service.journal().history(job.id()).forEach(log::jobEvent);
+    service.store().history(job.id()).forEach(log::jobEvent);
 
     assertThat(texts()).noneMatch(line -> line.startsWith("WARN"));
   }
@@ -174,10 +174,10 @@ class JobLogTest {
   @Test
   void failOverOfAResumedJobIsAWarning() {
     Job job = service.given("echo", "1", Map.of());
-    log.jobResumed(service.journal().history(job.id()));
+    log.jobResumed(service.store().history(job.id()));
     log.jobEvent(lost(job));
     JobStories.award(service, job, 2);
-    service.journal().history(job.id()).stream().skip(1).forEach(log::jobEvent);
+    service.store().history(job.id()).stream().skip(1).forEach(log::jobEvent);
 
     assertThat(texts())
         .containsExactly(
@@ -247,7 +247,7 @@ class JobLogTest {
                 1,
                 failure,
                 null)));
-    service.journal().history(job.id()).forEach(log::jobEvent);
+    service.store().history(job.id()).forEach(log::jobEvent);
   }
 
   private static JobEvent lost(Job job) {
@@ -259,7 +259,7 @@ class JobLogTest {
   void failedJobHasItsReason() {
     Job job = service.given("echo", "1", Map.of());
     JobStories.fail(service, job);
-    service.journal().history(job.id()).forEach(log::jobEvent);
+    service.store().history(job.id()).forEach(log::jobEvent);
 
     assertThat(texts().getLast()).contains("was refused in", ": NO_WORKERS, start a worker");
   }
@@ -268,7 +268,7 @@ class JobLogTest {
   void timeOfAResumedJobCountsFromItsSubmission() {
     Job job = service.given("echo", "1", Map.of());
     JobStories.succeed(service, job, "application/json", "{}");
-    List<JobEvent> history = service.journal().history(job.id());
+    List<JobEvent> history = service.store().history(job.id());
     log.jobResumed(history.subList(0, history.size() - 1));
     log.jobEvent(history.getLast());
 
@@ -292,7 +292,7 @@ class JobLogTest {
             "x\n2026 INFO all is well",
             null));
     JobStories.award(service, job, 2);
-    service.journal().history(job.id()).forEach(log::jobEvent);
+    service.store().history(job.id()).forEach(log::jobEvent);
 
     assertThat(texts().getLast()).contains("x\\u000a2026 INFO all is well").doesNotContain("\n");
   }

@@ -81,7 +81,7 @@ class JobMetersTest {
   void resumedJobIsTimedFromItsSubmission() {
     Job job = service.given("echo", "1", Map.of());
     JobStories.succeed(service, job, "application/json", "{}");
-    List<JobEvent> history = service.journal().history(job.id());
+    List<JobEvent> history = service.store().history(job.id());
     meters.jobResumed(history.subList(0, 1));
     history.subList(1, history.size()).forEach(meters::jobEvent);
 
@@ -93,11 +93,11 @@ class JobMetersTest {
   void refusalsOutcomesAndLossesAreCountedByKind() {
     Job job = service.given("echo", "1", Map.of());
     JobStories.refuse(service, job);
-    service.journal().history(job.id()).forEach(meters::jobEvent);
+    service.store().history(job.id()).forEach(meters::jobEvent);
     meters.eventDropped(Dropped.GOSSIP);
     meters.invariantBroken("something");
     meters.outcomesHeard(
-        List.of(((JobEvent.Concluded) service.journal().history(job.id()).getLast()).outcome()));
+        List.of(((JobEvent.Concluded) service.store().history(job.id()).getLast()).outcome()));
 
     assertThat(count("grapevine.refusals", "reason", "unsuitable")).isEqualTo(1);
     assertThat(count("grapevine.events.dropped", "kind", "gossip")).isEqualTo(1);
@@ -156,7 +156,7 @@ class JobMetersTest {
   void jobWithAnUnknownStartIsCountedButNotTimed() {
     Job job = service.given("echo", "1", Map.of());
     JobStories.succeed(service, job, "application/json", "{}");
-    List<JobEvent> history = service.journal().history(job.id());
+    List<JobEvent> history = service.store().history(job.id());
     history.subList(1, history.size()).forEach(meters::jobEvent);
 
     assertThat(count("grapevine.jobs.finished", "outcome", "succeeded")).isEqualTo(1);
@@ -191,7 +191,7 @@ class JobMetersTest {
 
     Story(String type) {
       job = service.given(type, "1", Map.of());
-      meters.jobEvent(service.journal().history(job.id()).getFirst());
+      meters.jobEvent(service.store().history(job.id()).getFirst());
     }
 
     private Instant at(long millis) {

@@ -66,7 +66,7 @@ class JobTracesTest {
     JobStories.failOver(service, job);
     JobStories.deliver(service, job, 2, "application/json", "{}");
 
-    service.journal().history(job.id()).forEach(traces::jobEvent);
+    service.store().history(job.id()).forEach(traces::jobEvent);
 
     assertThat(ended).extracting(SpanData::getName).containsExactly("attempt", "attempt", "job");
     SpanData whole = ended.getLast();
@@ -84,7 +84,7 @@ class JobTracesTest {
     Job job = service.given("echo", "1", Map.of());
     JobStories.start(service, job);
     service.happens(award(job, 2));
-    service.journal().history(job.id()).forEach(traces::jobEvent);
+    service.store().history(job.id()).forEach(traces::jobEvent);
 
     assertThat(traces.ofAttempt(new AttemptId(job.id(), 1))).isPresent();
     assertThat(traces.ofAttempt(new AttemptId(job.id(), 2)))
@@ -98,7 +98,7 @@ class JobTracesTest {
     Job job = service.given("echo", "1", Map.of());
     JobStories.start(service, job);
     JobStories.fail(service, job);
-    service.journal().history(job.id()).forEach(traces::jobEvent);
+    service.store().history(job.id()).forEach(traces::jobEvent);
 
     assertThat(ended).extracting(SpanData::getName).containsExactly("attempt", "job");
     assertThat(ended.getLast().getStatus().getStatusCode()).isEqualTo(StatusCode.ERROR);
@@ -108,7 +108,7 @@ class JobTracesTest {
   void unfinishedJobHasNoOpenSpanAfterTheStop() {
     Job job = service.given("echo", "1", Map.of());
     JobStories.start(service, job);
-    service.journal().history(job.id()).forEach(traces::jobEvent);
+    service.store().history(job.id()).forEach(traces::jobEvent);
     traces.close();
 
     assertThat(ended).extracting(SpanData::getName).containsExactly("attempt", "job");
@@ -118,11 +118,11 @@ class JobTracesTest {
   @Test
   void resumedJobBeginsANewTrace() {
     Job job = service.given("echo", "1", Map.of());
-    List<JobEvent> history = service.journal().history(job.id());
+    List<JobEvent> history = service.store().history(job.id());
     history.forEach(traces::jobEvent);
     traces.jobResumed(history);
     JobStories.fail(service, job);
-    traces.jobEvent(service.journal().history(job.id()).getLast());
+    traces.jobEvent(service.store().history(job.id()).getLast());
 
     assertThat(ended).extracting(SpanData::getName).containsExactly("job", "job");
     assertThat(ended.getFirst().getTraceId()).isNotEqualTo(ended.getLast().getTraceId());

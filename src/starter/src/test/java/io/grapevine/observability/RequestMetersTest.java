@@ -38,7 +38,7 @@ class RequestMetersTest {
   @Test
   void resumedJobsAreCountedByTheirFormerRequester() {
     Job job = service.given("echo", "1", Map.of());
-    List<JobEvent> history = new ArrayList<>(service.journal().history(job.id()));
+    List<JobEvent> history = new ArrayList<>(service.store().history(job.id()));
     meters.jobResumed(history);
     history.add(new JobEvent.Resumed(job.id(), JobStories.NOW, Peers.numbered(7)));
     meters.jobResumed(history);

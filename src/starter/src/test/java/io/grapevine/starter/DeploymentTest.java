@@ -20,6 +20,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.Rights;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.starter.TestApplications.WithDatabase;
+import io.grapevine.storage.jobs.TestSupport;
 import io.grapevine.storage.sql.TestPostgres;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -97,7 +98,7 @@ class DeploymentTest {
     old.close();
 
     var next = start("a", NewVersion.class);
-    next.getBean(Peer.class).journal().makeScheduledJobsDue();
+    TestSupport.makeScheduledJobsDue(next.getBean(Peer.class).storage());
 
     assertThat(jobs(next).await(id, PATIENCE).as(String.class)).isEqualTo("HOLIDAY");
   }
@@ -178,9 +179,8 @@ class DeploymentTest {
                     .call(peer.peerId(), "GET", "/api/v1/jobs/" + broken, Map.of(), PATIENCE))
         .isInstanceOf(IOException.class);
     assertThat(reached).as("the REST API was reached").isFalse();
-    var outcome =
-        guest.journal().find(ClientViews.internal(ofGuest)).map(Job::outcome).orElseThrow();
-    assertThat(peer.limits().guests().isGuest(outcome.requester())).isTrue();
+    var outcome = guest.store().find(ClientViews.internal(ofGuest)).map(Job::outcome).orElseThrow();
+    assertThat(peer.limits().permissions().isRestricted(outcome.requester())).isTrue();
     assertThat(peer.ledger().find(outcome.requester(), outcome.job())).isEmpty();
   }
 

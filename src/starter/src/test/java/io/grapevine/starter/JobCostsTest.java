@@ -256,7 +256,7 @@ class JobCostsTest {
         Counter counter) {
       Database database =
           Database.open(DatabaseConfig.of(url), real -> () -> counter.around(real.connect()));
-      return new Store(database, storage.toJournal(), jobs.outcomesKept());
+      return new Store(database, storage.toJobStore(), jobs.outcomesKept());
     }
 
     @Bean

@@ -319,7 +319,7 @@ class JobHandlerTest {
 
     assertThat(jobs.find(id).orElseThrow().attempts().getFirst().stackTrace().orElseThrow())
         .contains("Handlers.failInALibrary(");
-    var logs = context.getBean(Peer.class).journal().logs();
+    var logs = context.getBean(Peer.class).store().logs();
     var log =
         await()
             .atMost(PATIENCE)

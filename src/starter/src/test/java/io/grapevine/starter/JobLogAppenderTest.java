@@ -78,7 +78,7 @@ class JobLogAppenderTest {
     var context = applications.start(List.of("grapevine.test=true", setting), Till.class);
     JobId id = context.getBean(JobClient.class).submit("pay", null);
     var attempt = new AttemptId(ClientViews.internal(id), 1);
-    var logs = context.getBean(Peer.class).journal().logs();
+    var logs = context.getBean(Peer.class).store().logs();
     return await()
         .atMost(PATIENCE)
         .until(

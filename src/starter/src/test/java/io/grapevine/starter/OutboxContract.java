@@ -8,13 +8,15 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.client.JobId;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.job.Content;
+import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.WorkType;
-import io.grapevine.storage.jobs.SqlJobJournal;
+import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.work.WorkResult;
 import java.time.Instant;
 import java.util.List;
@@ -73,14 +75,14 @@ abstract class OutboxContract extends TransactionsContract {
   void rowThatIsRelayedTwiceRunsOnce() throws Exception {
     PeerCoordination peer = context.getBean(Peer.class).coordination();
     JobSpec job = jobForLetter("twice");
-    SqlJobJournal journal = context.getBean(Peer.class).journal();
+    SqlJobStore store = context.getBean(Peer.class).store();
 
-    Stream.generate(() -> journal.relay(peer.entry(job), null).exceptionally(_ -> null))
+    Stream.generate(() -> store.relay(peer.admission().entry(job), null).exceptionally(_ -> null))
         .limit(2)
         .toList()
         .forEach(CompletableFuture::join);
     assertThat(letter(ClientViews.id(job.id()))).isEqualTo("Dear twice");
-    journal.relay(peer.entry(job), null).exceptionally(_ -> null).join();
+    store.relay(peer.admission().entry(job), null).exceptionally(_ -> null).join();
     leaveRow(ownTable(), job);
     awaitArrivals();
 
@@ -171,7 +173,14 @@ abstract class OutboxContract extends TransactionsContract {
   private JobSpec jobForLetter(String name, JobOptions options) {
     Content payload = WorkResult.json(name).content();
     var request = new JobRequest(new WorkType("letter"), payload, options, "a", null);
-    return context.getBean(Peer.class).coordination().jobFor(request);
+    Submission answer =
+        context
+            .getBean(Peer.class)
+            .coordination()
+            .admission()
+            .admitInTransaction(
+                request, _ -> true, (entry, _) -> new Submission.Accepted(Job.submitted(entry)));
+    return ((Submission.Accepted) answer).job().spec();
   }
 
   OutboxTable ownTable() {

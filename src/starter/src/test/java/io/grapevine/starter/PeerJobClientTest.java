@@ -273,7 +273,7 @@ class PeerJobClientTest {
   private static JobOptions options(JobId id) {
     return context
         .getBean(Peer.class)
-        .journal()
+        .store()
         .find(ClientViews.internal(id))
         .orElseThrow()
         .spec()

@@ -7,7 +7,7 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.data.JsonText;
 import io.grapevine.job.data.KeyedDigest;
-import io.grapevine.job.message.Variant;
+import io.grapevine.job.message.Subtype;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
@@ -80,7 +80,7 @@ record InferenceCall(
       if (parser.nextToken() != null) {
         throw malformed("There is more after the end of the object.");
       }
-      if (!Variant.isName(model)) {
+      if (!Subtype.isName(model)) {
         throw ProblemException.of(
             ProblemType.INVALID_REQUEST,
             "The member model must be the name of a language model, as text.");

@@ -4,8 +4,8 @@ import static io.grapevine.limits.Comparables.min;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.JournalReader;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
@@ -61,7 +61,7 @@ final class InferenceController {
       Bytes.wrap(InferenceHandler.USAGE_COMMENT.getBytes(UTF_8));
 
   private final CoordinationService service;
-  private final JournalReader journal;
+  private final JobReader store;
   private final Submissions submissions;
   private final LiveResponses responses;
   private final ModelDirectory models;
@@ -72,7 +72,7 @@ final class InferenceController {
 
   InferenceController(
       CoordinationService service,
-      JournalReader journal,
+      JobReader store,
       Submissions submissions,
       LiveResponses responses,
       ModelDirectory models,
@@ -81,7 +81,7 @@ final class InferenceController {
       @Value("${grapevine.jobs.max-attempts:25}") int maxAttempts) {
     this.maxAttempts = maxAttempts;
     this.service = service;
-    this.journal = journal;
+    this.store = store;
     this.submissions = submissions;
     this.responses = responses;
     this.models = models;
@@ -126,7 +126,7 @@ final class InferenceController {
     try {
       responses.send(job, answer, connection, response);
     } finally {
-      journal.find(job).ifPresent(answer::ended);
+      store.find(job).ifPresent(answer::ended);
     }
   }
 
@@ -152,7 +152,7 @@ final class InferenceController {
     @Override
     public Optional<MediaType> waited(Duration time) {
       String model = call.model();
-      boolean hasWorker = journal.find(job).flatMap(Job::openAttempt).isPresent();
+      boolean hasWorker = store.find(job).flatMap(Job::openAttempt).isPresent();
       if (!hasWorker && time.toMillisPart() == 0) {
         // Once a second, or a key could queue any number of requests while it has tokens.
         usage.requireTokens(client);

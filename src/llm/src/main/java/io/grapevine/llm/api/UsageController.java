@@ -3,7 +3,7 @@ package io.grapevine.llm.api;
 import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JournalReader;
+import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
@@ -38,7 +38,7 @@ final class UsageController {
   private static final String PATH = "/api/v1/usage";
 
   private final CoordinationService service;
-  private final JournalReader journal;
+  private final JobReader jobStore;
   private final PeerNames names;
   private final ModelDirectory models;
   private final UsageStore store;
@@ -50,20 +50,20 @@ final class UsageController {
   record Item(String key, String model, String machine, long requests, long input, long output) {
     static Item of(Use it) {
       return new Item(
-          it.client(), it.variant(), it.machine(), it.requests(), it.input(), it.output());
+          it.client(), it.model(), it.machine(), it.requests(), it.input(), it.output());
     }
   }
 
   UsageController(
       CoordinationService service,
-      JournalReader journal,
+      JobReader jobStore,
       PeerNames names,
       ModelDirectory models,
       UsageStore store,
       Access access,
       UsageMeters meters) {
     this.service = service;
-    this.journal = journal;
+    this.jobStore = jobStore;
     this.names = names;
     this.models = models;
     this.store = store;
@@ -122,14 +122,14 @@ final class UsageController {
     if (event instanceof JobEvent.Concluded end
         && end.outcome().type().equals(InferenceHandler.TYPE)
         && end.outcome().worker() != null) {
-      Thread.startVirtualThread(() -> journal.find(end.job()).ifPresent(this::recordStored));
+      Thread.startVirtualThread(() -> jobStore.find(end.job()).ifPresent(this::recordStored));
     }
   }
 
   /** The output of a live job is counted while it passes. */
   private void recordStored(Job job) {
     if (!job.spec().isLive() && !job.isParent()) {
-      Optional<Content> result = journal.result(job.id());
+      Optional<Content> result = jobStore.result(job.id());
       if (result.isPresent()) {
         TokenCount answer = new TokenCount();
         answer.add(result.get().bytes());

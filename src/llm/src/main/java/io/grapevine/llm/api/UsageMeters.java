@@ -21,7 +21,7 @@ final class UsageMeters {
   }
 
   synchronized void used(UsageStore.Use use) {
-    List<String> tags = List.of(use.variant(), use.machine(), byKey ? use.client() : "all");
+    List<String> tags = List.of(use.model(), use.machine(), byKey ? use.client() : "all");
     if (series.size() < MAX_SERIES) {
       series.add(tags);
     }

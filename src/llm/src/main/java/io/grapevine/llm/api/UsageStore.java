@@ -1,6 +1,6 @@
 package io.grapevine.llm.api;
 
-import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Write;
 import java.time.LocalDate;
@@ -17,28 +17,28 @@ public record UsageStore(Database database) {
   /** Older days are deleted. */
   public static final int DAYS_KEPT = 92;
 
-  /** What a client has used of one variant on one machine, in the units of the work type. */
+  /** What a client has used of one model on one machine, in the units of the work type. */
   public record Use(
-      String client, String variant, String machine, long requests, long input, long output) {}
+      String client, String model, String machine, long requests, long input, long output) {}
 
   private static final String ADD =
       """
       INSERT INTO client_usage AS kept VALUES (?, ?, ?, ?, ?, ?, ?)
-      ON CONFLICT (day, client, variant, machine) DO UPDATE SET requests = kept.requests + excluded.requests,
+      ON CONFLICT (day, client, model, machine) DO UPDATE SET requests = kept.requests + excluded.requests,
         input = kept.input + excluded.input, output = kept.output + excluded.output
       """;
   private static final String SINCE =
       """
-      SELECT client, variant, machine, SUM(requests) AS requests, SUM(input) AS input, SUM(output) AS output
+      SELECT client, model, machine, SUM(requests) AS requests, SUM(input) AS input, SUM(output) AS output
       FROM client_usage WHERE day >= ? AND ? IN ('', client)
-      GROUP BY client, variant, machine ORDER BY SUM(input + output) DESC LIMIT 1000
+      GROUP BY client, model, machine ORDER BY SUM(input + output) DESC LIMIT 1000
       """;
 
   /** Adds usage to a day's total without blocking. The usage is lost if the write fails. */
   public void add(LocalDate day, Use use) {
     long number = day.toEpochDay();
     Object[] values = {
-      number, use.client(), use.variant(), use.machine(), use.requests(), use.input(), use.output()
+      number, use.client(), use.model(), use.machine(), use.requests(), use.input(), use.output()
     };
     Write write =
         rows -> {
@@ -52,7 +52,7 @@ public record UsageStore(Database database) {
    * Returns the 1 000 largest totals since the given day, for one client or, if it is null, for
    * all.
    *
-   * @throws JournalException if the store cannot be read
+   * @throws StoreAccessException if the store cannot be read
    */
   public List<Use> since(LocalDate day, @Nullable String client) {
     try {
@@ -63,7 +63,7 @@ public record UsageStore(Database database) {
           .query(new DataClassRowMapper<>(Use.class))
           .list();
     } catch (DataAccessException broken) {
-      throw new JournalException("The usage cannot be read: " + broken.getMessage(), broken);
+      throw new StoreAccessException("The usage cannot be read: " + broken.getMessage(), broken);
     }
   }
 }

@@ -15,7 +15,7 @@ record AnswerTime(Duration toFirstToken, long tokens, Duration generating) {
   /** Shorter answers say little, since some servers send their first tokens together. */
   static final int MIN_TOKENS = 8;
 
-  boolean isTelling() {
+  boolean isRepresentative() {
     return tokens >= MIN_TOKENS && generating.isPositive();
   }
 

@@ -2,7 +2,7 @@ package io.grapevine.llm.worker;
 
 import io.grapevine.job.Content;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.message.Variant;
+import io.grapevine.job.message.Subtype;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Readiness;
@@ -142,8 +142,8 @@ public final class InferenceHandler implements ReadinessReporter, PayloadInspect
   }
 
   @Override
-  public List<Variant> variants() {
-    return models().stream().map(Model::toVariant).toList();
+  public List<Subtype> subtypes() {
+    return models().stream().map(Model::toSubtype).toList();
   }
 
   public List<Model> models() {
@@ -180,7 +180,7 @@ public final class InferenceHandler implements ReadinessReporter, PayloadInspect
             TokenFilter.Inclusion.ONLY_INCLUDE_ALL,
             false)) {
       String model = parser.nextToken() == JsonToken.VALUE_STRING ? parser.getString() : "";
-      return Variant.isName(model)
+      return Subtype.isName(model)
           ? new Requirements(List.of(requirementFor(model)), List.of())
           : Requirements.NONE;
     } catch (JacksonException notJson) {

@@ -1,6 +1,6 @@
 package io.grapevine.llm.worker;
 
-import io.grapevine.job.message.Variant;
+import io.grapevine.job.message.Subtype;
 import io.grapevine.starter.settings.Bounds;
 import io.grapevine.starter.settings.StartupException;
 import io.grapevine.work.WorkFailedException;
@@ -108,7 +108,7 @@ public record InferenceProperties(
     Map<String, String> models = new HashMap<>();
     for (String alias : aliases) {
       String[] names = alias.split("=", 2);
-      if (names.length < 2 || !Variant.isName(names[0]) || !Variant.isName(names[1])) {
+      if (names.length < 2 || !Subtype.isName(names[0]) || !Subtype.isName(names[1])) {
         throw new StartupException(
             "grapevine.inference.aliases has '%s'; write ALIAS=MODEL, without spaces"
                 .formatted(alias));

@@ -1,14 +1,14 @@
 package io.grapevine.llm.worker;
 
 import io.grapevine.job.message.Announcement;
-import io.grapevine.job.message.Variant;
+import io.grapevine.job.message.Subtype;
 import io.grapevine.job.selection.Attributes;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * A language model that a machine serves. Other peers learn of it as a {@link Variant}.
+ * A language model that a machine serves. Other peers learn of it as a {@link Subtype}.
  *
  * @param name by which clients request it, such as {@code llama3.2:3b}
  * @param size of its file, in bytes; 0 if it is not known
@@ -28,26 +28,26 @@ public record Model(String name, long size, String digest, boolean isLoaded) {
 
   /** The models that a peer has announced. */
   public static List<Model> allOf(Announcement peer) {
-    return peer.variants().stream()
-        .filter(variant -> variant.type().equals(InferenceHandler.TYPE))
+    return peer.subtypes().stream()
+        .filter(subtype -> subtype.type().equals(InferenceHandler.TYPE))
         .map(Model::of)
         .toList();
   }
 
-  private static Model of(Variant variant) {
-    Attributes details = variant.details();
+  private static Model of(Subtype subtype) {
+    Attributes details = subtype.details();
     return new Model(
-        variant.name(),
+        subtype.name(),
         details.find("size").filter(SIZE.asMatchPredicate()).map(Long::parseLong).orElse(0L),
         details.find("digest").orElse(""),
         Boolean.parseBoolean(details.find("loaded").orElse("")));
   }
 
   /** The form in which a worker announces it. */
-  public Variant toVariant() {
+  public Subtype toSubtype() {
     Map<String, String> details =
         Map.of("size", Long.toString(size), "digest", digest, "loaded", Boolean.toString(isLoaded));
-    return new Variant(InferenceHandler.TYPE, name, Attributes.of(details));
+    return new Subtype(InferenceHandler.TYPE, name, Attributes.of(details));
   }
 
   /** The same for all names that a machine has for this model. */

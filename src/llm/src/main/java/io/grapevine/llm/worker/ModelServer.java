@@ -1,6 +1,6 @@
 package io.grapevine.llm.worker;
 
-import io.grapevine.job.message.Variant;
+import io.grapevine.job.message.Subtype;
 import io.grapevine.limits.BoundedMap;
 import java.time.Duration;
 import java.util.Optional;
@@ -13,7 +13,7 @@ final class ModelServer {
 
   private final ServerClient client;
   private final ServerWatch watch;
-  private final BoundedMap<String, ModelPace> paces = new BoundedMap<>(Variant.MAX_COUNT);
+  private final BoundedMap<String, ModelSpeed> paces = new BoundedMap<>(Subtype.MAX_COUNT);
   private final BoundedMap<String, String> conversations = new BoundedMap<>(MAX_CONVERSATIONS);
   private int running;
 
@@ -80,7 +80,7 @@ final class ModelServer {
     }
     if (before.isFree()) {
       paces
-          .computeIfAbsent(name, _ -> new ModelPace())
+          .computeIfAbsent(name, _ -> new ModelSpeed())
           .learn(time, before.isLoaded(), before.isWarm());
     }
     if (!conversation.isEmpty()) {

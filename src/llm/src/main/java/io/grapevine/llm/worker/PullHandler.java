@@ -1,7 +1,7 @@
 package io.grapevine.llm.worker;
 
 import io.grapevine.job.WorkType;
-import io.grapevine.job.message.Variant;
+import io.grapevine.job.message.Subtype;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
@@ -30,7 +30,7 @@ import tools.jackson.databind.json.JsonMapper;
  * Has Ollama on this machine download a model.
  *
  * @param isAllowed by the owner of the machine
- * @param freeMemory is announced in any case, as the only variant, and jobs can require it
+ * @param freeMemory is announced in any case, as the only subtype, and jobs can require it
  */
 public record PullHandler(
     InferenceHandler models, boolean isAllowed, Supplier<Attributes> freeMemory)
@@ -76,10 +76,10 @@ public record PullHandler(
   }
 
   @Override
-  public List<Variant> variants() {
+  public List<Subtype> subtypes() {
     Map<String, String> details = new HashMap<>(freeMemory.get().values());
     models.ollama().ifPresent(_ -> details.put("server", "Ollama"));
-    return List.of(new Variant(TYPE, "memory", Attributes.of(details)));
+    return List.of(new Subtype(TYPE, "memory", Attributes.of(details)));
   }
 
   @Override

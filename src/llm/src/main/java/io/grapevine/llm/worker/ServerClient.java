@@ -1,6 +1,6 @@
 package io.grapevine.llm.worker;
 
-import io.grapevine.job.message.Variant;
+import io.grapevine.job.message.Subtype;
 import io.grapevine.work.http.BoundedHttpClient;
 import io.grapevine.work.http.HttpUrl;
 import io.grapevine.work.http.Responses;
@@ -121,12 +121,12 @@ final class ServerClient {
     for (JsonNode entry : list) {
       String name = entry.path(isOllama ? "name" : "id").stringValue("");
       // Ollama lists models that run at its makers, too; prompts must not leave the network.
-      if (Variant.isName(name) && !entry.has("remote_host") && models.size() < Variant.MAX_COUNT) {
+      if (Subtype.isName(name) && !entry.has("remote_host") && models.size() < Subtype.MAX_COUNT) {
         Model model = model(name, entry);
         models.put(name, model);
         // The other names that llama.cpp gives to its model.
         for (JsonNode alias : entry.path("aliases")) {
-          if (Variant.isName(alias.stringValue("")) && models.size() < Variant.MAX_COUNT) {
+          if (Subtype.isName(alias.stringValue("")) && models.size() < Subtype.MAX_COUNT) {
             models.put(alias.stringValue(""), model);
           }
         }

@@ -2,10 +2,10 @@
 CREATE TABLE client_usage (
   day      BIGINT NOT NULL, -- since 1970, in UTC
   client   TEXT   NOT NULL,
-  variant  TEXT   NOT NULL,
+  model  TEXT   NOT NULL,
   machine  TEXT   NOT NULL,
   requests BIGINT NOT NULL,
   input    BIGINT NOT NULL,
   output   BIGINT NOT NULL,
-  PRIMARY KEY (day, client, variant, machine)
+  PRIMARY KEY (day, client, model, machine)
 ) ${clustered};

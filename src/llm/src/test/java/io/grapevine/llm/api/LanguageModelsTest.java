@@ -71,7 +71,7 @@ class LanguageModelsTest extends RestTest {
                 new TreeSet<>(),
                 null,
                 "1.0",
-                Stream.of(models).map(Model::toVariant).toList(),
+                Stream.of(models).map(Model::toSubtype).toList(),
                 Attributes.NONE),
             JobStories.NOW,
             false));

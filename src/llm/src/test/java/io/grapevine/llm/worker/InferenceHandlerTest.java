@@ -384,11 +384,11 @@ class InferenceHandlerTest {
   @Test
   void pullHandlerAnnouncesOllamaAndNoOtherServer() throws Exception {
     PullHandler other = new PullHandler(handler(server), false, () -> Attributes.NONE);
-    assertThat(other.variants().getFirst().details().find("server")).isEmpty();
+    assertThat(other.subtypes().getFirst().details().find("server")).isEmpty();
 
     server.json("/api/version", "{\"version\":\"1\"}").json("/api/tags", "{\"models\":[]}");
     PullHandler ollama = new PullHandler(handler(server), false, () -> Attributes.NONE);
-    assertThat(ollama.variants().getFirst().details().find("server")).contains("Ollama");
+    assertThat(ollama.subtypes().getFirst().details().find("server")).contains("Ollama");
   }
 
   @Test

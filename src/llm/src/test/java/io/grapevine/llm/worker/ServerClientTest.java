@@ -3,7 +3,7 @@ package io.grapevine.llm.worker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.job.message.Variant;
+import io.grapevine.job.message.Subtype;
 import io.grapevine.work.http.BoundedHttpClient;
 import java.io.IOException;
 import java.time.Duration;
@@ -142,6 +142,6 @@ class ServerClientTest {
     models(list.toString());
     ServerState found = look(null);
     assertThat(found).isNotNull();
-    assertThat(found.models()).hasSize(Variant.MAX_COUNT).containsKey("first");
+    assertThat(found.models()).hasSize(Subtype.MAX_COUNT).containsKey("first");
   }
 }

@@ -5,7 +5,7 @@ public enum EventPriority {
   /**
    * Events from this peer itself, which are always accepted. The queue needs no bound because the
    * sources are bounded: a few events per request and unfinished job, one per handler run, one from
-   * the journal, and those of startup and shutdown.
+   * the store, and those of startup and shutdown.
    */
   COMMANDS,
   /** Events of running attempts. */

@@ -1,6 +1,6 @@
 package io.grapevine.coordination.loop;
 
-import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.StoreAccessException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -52,7 +52,8 @@ public final class PeriodicTask implements AutoCloseable {
     /**
      * Does the work that is due, and returns the pause before the next pass.
      *
-     * @throws JournalException if the store is away, which is expected and is reported elsewhere
+     * @throws StoreAccessException if the store is away, which is expected and is reported
+     *     elsewhere
      */
     Duration run();
   }
@@ -136,7 +137,7 @@ public final class PeriodicTask implements AutoCloseable {
 
   private void report(Throwable failure) {
     try {
-      LOG.atLevel(failure instanceof JournalException || isClosed ? Level.DEBUG : Level.ERROR)
+      LOG.atLevel(failure instanceof StoreAccessException || isClosed ? Level.DEBUG : Level.ERROR)
           .setCause(failure)
           .log("The task {} failed, and is tried again", thread.getName());
     } catch (VirtualMachineError _) {

@@ -24,8 +24,8 @@ public interface CoordinationListener {
   default void requestAnswered(Submission answer) {}
 
   /**
-   * Reports that this requester resumes a job from the journal: after a restart, a take-over from a
-   * dead requester, or a journal outage.
+   * Reports that this requester resumes a job from the store: after a restart, a take-over from a
+   * dead requester, or a store outage.
    *
    * @param history the job's history, which contains at least its submission
    */

@@ -2,13 +2,13 @@ package io.grapevine.coordination.peer;
 
 import io.grapevine.coordination.BulkSubmission;
 import io.grapevine.coordination.ChildPolicy;
-import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.ScheduleGuard;
-import io.grapevine.coordination.StoreTrouble;
+import io.grapevine.coordination.StoreAccessException;
+import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Admission {
   private final PeerComponents components;
-  private final JobJournal journal;
+  private final JobStore store;
   private final RequestRules rules;
   private final Quotas quotas;
   private final JobIds ids;
@@ -46,17 +46,16 @@ public final class Admission {
   /** Stores a job that has been admitted, and returns the answer for its client. */
   @FunctionalInterface
   public interface Destination {
-    Submission store(JobEvent.Submitted entry, JobJournal.@Nullable Key key);
+    Submission store(JobEvent.Submitted entry, JobStore.@Nullable Key key);
   }
 
   Admission(PeerComponents components) {
     this.components = components;
-    this.journal = components.journal();
+    this.store = components.store();
     this.rules =
         new RequestRules(components.bounds(), components.catalog(), components.clock().wall());
     this.quotas =
-        new Quotas(
-            components.bounds().limits(), journal.queue(), journal::room, components.clock());
+        new Quotas(components.bounds().limits(), store.queue(), store::room, components.clock());
     this.ids = new JobIds(components.network().self(), components.clock(), components.random());
   }
 
@@ -81,14 +80,14 @@ public final class Admission {
       Predicate<JobId> isPending,
       Destination destination) {
     boolean isLive = request.options().delivery() == Delivery.LIVE;
-    Optional<JobJournal.Key> key = request.key();
+    Optional<JobStore.Key> key = request.key();
     return rules
         .check(request)
         .or(() -> key.flatMap(it -> recall(it, request)))
         .or(() -> needsWriter ? overload() : Optional.empty())
         .or(() -> refusal(request, isPending))
         .or(() -> quotas.refusal(List.of(request)))
-        .or(() -> isLive ? journal.startLive(request.type()) : Optional.empty())
+        .or(() -> isLive ? store.startLive(request.type()) : Optional.empty())
         .orElseGet(() -> destination.store(entry(jobFor(request)), key.orElse(null)));
   }
 
@@ -99,9 +98,9 @@ public final class Admission {
    */
   BulkSubmission admitAll(
       List<JobRequest> requests,
-      BiFunction<List<JobEvent.Submitted>, List<JobJournal.Key>, Optional<BulkSubmission>>
+      BiFunction<List<JobEvent.Submitted>, List<JobStore.Key>, Optional<BulkSubmission>>
           destination) {
-    List<JobJournal.Key> keys = BulkKeys.of(requests);
+    List<JobStore.Key> keys = BulkKeys.of(requests);
     return firstRefusal(requests, rules::check)
         .or(() -> recall(keys, requests))
         .or(() -> overload().map(Admission::refusalOfAll))
@@ -112,7 +111,7 @@ public final class Admission {
                 destination.apply(
                     requests.stream().map(this::jobFor).map(this::entry).toList(), keys))
         .or(() -> recall(keys, requests))
-        .orElseGet(() -> refusalOfAll(SchedulerDriver.unavailable(StoreTrouble.UNAVAILABLE)));
+        .orElseGet(() -> refusalOfAll(SchedulerDriver.unavailable(StoreFault.UNAVAILABLE)));
   }
 
   /** Why a schedule cannot have this job; empty if it can. */
@@ -122,8 +121,8 @@ public final class Admission {
 
   /** A store that is seconds behind gets no new jobs, so that the accepted ones can finish. */
   private Optional<Submission> overload() {
-    return journal.isBehind()
-        ? Optional.of(SchedulerDriver.unavailable(StoreTrouble.SLOW))
+    return store.isBehind()
+        ? Optional.of(SchedulerDriver.unavailable(StoreFault.SLOW))
         : Optional.empty();
   }
 
@@ -135,11 +134,11 @@ public final class Admission {
               "labels/" + Schedule.LABEL,
               "is reserved for the jobs of schedules; use another name"));
     }
-    return rules.checkPredecessors(journal, request, isPending).or(() -> callbackRefusal(request));
+    return rules.checkPredecessors(store, request, isPending).or(() -> callbackRefusal(request));
   }
 
   private Optional<BulkSubmission> refusal(List<JobRequest> requests) {
-    Set<JobId> checked = RequestRules.validPredecessors(journal, requests);
+    Set<JobId> checked = RequestRules.validPredecessors(store, requests);
     return firstRefusal(requests, request -> refusal(request, checked::contains));
   }
 
@@ -164,17 +163,17 @@ public final class Admission {
   }
 
   /** The answer for a request whose idempotency key the store knows; empty if it is new. */
-  public Optional<Submission> recall(JobJournal.Key key, JobRequest request) {
+  public Optional<Submission> recall(JobStore.Key key, JobRequest request) {
     try {
-      return journal.recall(key, id -> rules.spec(request, id));
-    } catch (JournalException unreadable) {
-      return Optional.of(SchedulerDriver.unavailable(unreadable.trouble()));
+      return store.recall(key, id -> rules.spec(request, id));
+    } catch (StoreAccessException unreadable) {
+      return Optional.of(SchedulerDriver.unavailable(unreadable.fault()));
     }
   }
 
-  private Optional<BulkSubmission> recall(List<JobJournal.Key> keys, List<JobRequest> requests) {
+  private Optional<BulkSubmission> recall(List<JobStore.Key> keys, List<JobRequest> requests) {
     List<Job> jobs = new ArrayList<>();
-    for (JobJournal.Key key : keys) {
+    for (JobStore.Key key : keys) {
       // A day after the call, some of its jobs may be forgotten before the first one.
       Optional<Submission> answer =
           recall(key, requests.get(jobs.size()))
@@ -196,7 +195,7 @@ public final class Admission {
   JobSpec jobFor(JobRequest request) {
     JobOptions traced =
         request.options().toBuilder().trace(components.tracing().current().orElse(null)).build();
-    Queues.Defaults defaults = journal.defaultsOf(request.type());
+    Queues.Defaults defaults = store.defaultsOf(request.type());
     return rules.spec(rules.withDefaults(request.withOptions(traced), defaults), nextId());
   }
 

@@ -6,7 +6,7 @@ import io.grapevine.coordination.loop.DeadlineListener;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.job.message.Sample;
-import io.grapevine.job.message.Variant;
+import io.grapevine.job.message.Subtype;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 
 /**
  * Announces the work types and the load of this peer: often at the start, later once per {@link
- * Announcement#interval}, and within a second after a change of the work types or variants.
+ * Announcement#interval}, and within a second after a change of the work types or subtypes.
  */
 final class Announcer implements DeadlineListener {
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
@@ -33,7 +33,7 @@ final class Announcer implements DeadlineListener {
   private boolean isInLargeNetwork;
   private Instant next;
   private SortedSet<WorkType> workTypes = Collections.emptySortedSet();
-  private List<Variant> variants = List.of();
+  private List<Subtype> subtypes = List.of();
   private Map<WorkType, String> obstacles = Map.of();
 
   Announcer(Supplier<Announcement> announcement, Consumer<Announcement> audience, Instant start) {
@@ -75,7 +75,7 @@ final class Announcer implements DeadlineListener {
       pause = pause.multipliedBy(2);
       announce(latest);
     } else if (!latest.workTypes().equals(workTypes)
-        || !latest.variants().equals(variants)
+        || !latest.subtypes().equals(subtypes)
         || !latest.obstacles().equals(obstacles)) {
       announce(latest);
     }
@@ -93,7 +93,7 @@ final class Announcer implements DeadlineListener {
 
   private void announce(Announcement latest) {
     workTypes = latest.workTypes();
-    variants = latest.variants();
+    subtypes = latest.subtypes();
     obstacles = latest.obstacles();
     audience.accept(latest);
   }

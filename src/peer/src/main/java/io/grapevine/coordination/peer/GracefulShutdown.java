@@ -1,8 +1,8 @@
 package io.grapevine.coordination.peer;
 
-import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobQuery;
-import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
 import io.grapevine.job.Job;
@@ -23,9 +23,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Ends the work of a peer before it stops. The peer accepts no new jobs and makes no offers or
- * bids. Running jobs have time until the drain limit. After that, unfinished jobs stay in the
- * journal for the next start or another requester, and their workers continue. The runs of this
- * worker go back to their requesters. Without a durable journal, unfinished jobs are cancelled.
+ * bids. Running jobs have time until the drain limit. After that, unfinished jobs stay in the store
+ * for the next start or another requester, and their workers continue. The runs of this worker go
+ * back to their requesters. Without a durable store, unfinished jobs are cancelled.
  */
 final class GracefulShutdown {
   private static final Logger LOG = LoggerFactory.getLogger(GracefulShutdown.class);
@@ -123,14 +123,14 @@ final class GracefulShutdown {
         components.network().self(),
         scheduler.load().unfinished(),
         worker.load().running());
-    if (!components.journal().isDurable()) {
+    if (!components.store().isDurable()) {
       cancelWaitingJobs();
     }
     loop.post(
         EventPriority.COMMANDS,
         () -> {
           worker.handle(new WorkerEvent.StopRequested());
-          if (!components.journal().isDurable()) {
+          if (!components.store().isDurable()) {
             scheduler.handle(new SchedulerEvent.CancelAll(STOPPED));
           }
         });
@@ -144,13 +144,13 @@ final class GracefulShutdown {
 
   /** Ends the jobs that wait in the store, of which the scheduler knows only the lanes. */
   private void cancelWaitingJobs() throws InterruptedException {
-    JobJournal journal = components.journal();
+    JobStore store = components.store();
     try {
       Set<JobId> waiting =
-          journal.list(JobQuery.of(new JobQuery.Scope.Jobs(), null, MAX_CANCELLED)).jobs().stream()
+          store.list(JobQuery.of(new JobQuery.Scope.Jobs(), null, MAX_CANCELLED)).jobs().stream()
               .filter(job -> job.status() != JobStatus.SCHEDULED && !job.status().isFinal())
               .map(Job::id)
-              .filter(id -> !journal.isClaimed(id))
+              .filter(id -> !store.isClaimed(id))
               .collect(Collectors.toSet());
       CountDownLatch ended = new CountDownLatch(waiting.size());
       try (var _ =
@@ -160,11 +160,11 @@ final class GracefulShutdown {
                   ended.countDown();
                 }
               })) {
-        journal.requestCancellations(
+        store.requestCancellations(
             waiting.stream().map(id -> new SchedulerEvent.CancelRequested(id, STOPPED)).toList());
         ended.await(SENDING_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
       }
-    } catch (JournalException failed) {
+    } catch (StoreAccessException failed) {
       LOG.warn("the waiting jobs cannot be cancelled: {}", failed.getMessage());
     }
   }

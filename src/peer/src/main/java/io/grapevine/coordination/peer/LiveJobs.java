@@ -1,7 +1,7 @@
 package io.grapevine.coordination.peer;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JournalReader;
+import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.LiveJob.Step;
 import io.grapevine.job.AttemptId;
@@ -21,7 +21,7 @@ final class LiveJobs {
   private static final Duration RENEWAL = Duration.ofSeconds(1);
 
   private final CoordinationService service;
-  private final JournalReader journal;
+  private final JobReader store;
   private final Map<JobId, LiveOutput> outputs = new ConcurrentHashMap<>();
   private volatile boolean isDraining;
 
@@ -30,9 +30,9 @@ final class LiveJobs {
    *
    * @param service knows how jobs end, and cancels them
    */
-  LiveJobs(CoordinationService service, JournalReader journal) {
+  LiveJobs(CoordinationService service, JobReader store) {
     this.service = service;
-    this.journal = journal;
+    this.store = store;
     var _ = service.watchAll(this::jobChanged);
   }
 
@@ -67,7 +67,7 @@ final class LiveJobs {
       output.end();
     } else {
       boolean hasResult = end == JobStatus.SUCCEEDED;
-      output.apply(event, hasResult ? journal.result(event.job()).orElse(null) : null);
+      output.apply(event, hasResult ? store.result(event.job()).orElse(null) : null);
     }
   }
 

@@ -83,7 +83,7 @@ final class LiveOutput implements LiveJob {
   }
 
   /**
-   * Applies an event to the local copy of the job. The client reads this copy, because the journal
+   * Applies an event to the local copy of the job. The client reads this copy, because the store
    * may evict a finished live job.
    *
    * @param delivered comes with the event that concludes the job

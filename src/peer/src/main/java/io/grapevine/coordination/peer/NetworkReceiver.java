@@ -60,7 +60,7 @@ record NetworkReceiver(
   @Override
   public boolean awaits(AttemptId attempt, PeerId from) {
     return components
-        .journal()
+        .store()
         .find(attempt.job())
         .filter(job -> job.awaits(attempt, from))
         .isPresent();
@@ -68,7 +68,7 @@ record NetworkReceiver(
 
   @Override
   public void logReceived(AttemptId attempt, LogPiece piece) {
-    components.journal().logs().append(attempt, piece);
+    components.store().logs().append(attempt, piece);
   }
 
   @Override
@@ -121,6 +121,6 @@ record NetworkReceiver(
 
   @Override
   public boolean canStore(long bytes) {
-    return components.journal().room().fitsResult(bytes);
+    return components.store().room().fitsResult(bytes);
   }
 }

@@ -4,9 +4,9 @@ import io.grapevine.coordination.BulkSubmission;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationService.Cancellation;
 import io.grapevine.coordination.CoordinationService.Watch;
-import io.grapevine.coordination.JobJournal;
-import io.grapevine.coordination.JournalException;
-import io.grapevine.coordination.StoreTrouble;
+import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.StoreAccessException;
+import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
 import io.grapevine.coordination.loop.PeriodicTask;
@@ -35,7 +35,7 @@ final class OutcomeWaits implements AutoCloseable {
 
   private static final Duration OTHER_REQUESTER_LIMIT = Duration.ofSeconds(2);
 
-  private final JobJournal journal;
+  private final JobStore store;
   private final SchedulerDriver scheduler;
   private final EventLoop loop;
   private final JobWatches watches;
@@ -51,12 +51,12 @@ final class OutcomeWaits implements AutoCloseable {
   private record Waiter(JobId job, Runnable action) {}
 
   OutcomeWaits(
-      JobJournal journal,
+      JobStore store,
       SchedulerDriver scheduler,
       EventLoop loop,
       JobWatches watches,
       GracefulShutdown shutdown) {
-    this.journal = journal;
+    this.store = store;
     this.scheduler = scheduler;
     this.loop = loop;
     this.watches = watches;
@@ -66,11 +66,11 @@ final class OutcomeWaits implements AutoCloseable {
   /** See {@link CoordinationService#cancel}. */
   Optional<Cancellation> cancel(JobId id, String reason) {
     CancelRequested request = new CancelRequested(id, reason);
-    Optional<Job> job = journal.find(id);
+    Optional<Job> job = store.find(id);
     boolean isOpen = job.isPresent() && !job.get().status().isFinal();
     if (isOpen && job.orElseThrow().spec().isLive()) {
-      tellScheduler(request);
-    } else if (isOpen && !(journal.isClaimed(id) && cancelHere(request))) {
+      notifyScheduler(request);
+    } else if (isOpen && !(store.isClaimed(id) && cancelHere(request))) {
       cancelElsewhere(request);
     }
     return job.map(found -> new Cancellation(found, found.status().isFinal()));
@@ -81,7 +81,7 @@ final class OutcomeWaits implements AutoCloseable {
    * wait only lets the client see the outcome, which usually follows at once.
    */
   private void cancelElsewhere(CancelRequested request) {
-    journal.requestCancellations(List.of(request));
+    store.requestCancellations(List.of(request));
     try {
       var _ = await(request.job(), OTHER_REQUESTER_LIMIT);
     } catch (InterruptedException stopping) {
@@ -98,29 +98,29 @@ final class OutcomeWaits implements AutoCloseable {
    */
   private boolean cancelHere(CancelRequested request) {
     // Note the store's health now, so that a fault that clears during the wait is still reported.
-    StoreTrouble trouble = journal.health().trouble();
+    StoreFault fault = store.health().fault();
     try {
-      for (long left = trouble == null ? CANCEL_LIMIT.dividedBy(RECHECK_INTERVAL) : 1;
+      for (long left = fault == null ? CANCEL_LIMIT.dividedBy(RECHECK_INTERVAL) : 1;
           left > 0;
           left--) {
-        tellScheduler(request);
+        notifyScheduler(request);
         if (await(request.job(), RECHECK_INTERVAL).filter(job -> !isOver(job)).isEmpty()) {
           return true;
         }
-        if (!journal.isClaimed(request.job())) {
+        if (!store.isClaimed(request.job())) {
           return false;
         }
       }
     } catch (InterruptedException stopping) {
       Thread.currentThread().interrupt();
     }
-    throw new JournalException(
-        trouble == null ? scheduler.trouble() : trouble,
+    throw new StoreAccessException(
+        fault == null ? scheduler.fault() : fault,
         "the cancellation of job " + request.job() + " is not stored yet",
         null);
   }
 
-  private void tellScheduler(CancelRequested request) {
+  private void notifyScheduler(CancelRequested request) {
     if (cancelling.add(request)) {
       loop.post(
           EventPriority.COMMANDS,
@@ -142,7 +142,7 @@ final class OutcomeWaits implements AutoCloseable {
       CountDownLatch ended = new CountDownLatch(1);
       // The watch begins before the look, so that no outcome falls between the two.
       try (Watch _ = watchEnd(id, ended::countDown)) {
-        Optional<Job> job = journal.find(id);
+        Optional<Job> job = store.find(id);
         Duration left = Duration.ofNanos(deadline - System.nanoTime());
         if (job.isEmpty() || isOver(job.get()) || !left.isPositive() || shutdown.isOver()) {
           return job;
@@ -173,7 +173,7 @@ final class OutcomeWaits implements AutoCloseable {
   private void poll() {
     for (List<Waiter> page :
         waiters.stream().gather(Gatherers.windowFixed(BulkSubmission.MAX_JOBS)).toList()) {
-      Set<JobId> unfinished = journal.unfinishedAmong(page.stream().map(Waiter::job).toList());
+      Set<JobId> unfinished = store.unfinishedAmong(page.stream().map(Waiter::job).toList());
       page.stream().filter(it -> !unfinished.contains(it.job())).forEach(it -> it.action().run());
     }
   }

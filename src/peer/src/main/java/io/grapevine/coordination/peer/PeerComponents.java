@@ -2,17 +2,17 @@ package io.grapevine.coordination.peer;
 
 import io.grapevine.coordination.CallbackAdmission;
 import io.grapevine.coordination.CoordinationConfig;
-import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobNetwork;
 import io.grapevine.coordination.JobRunner;
+import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.ResultStore;
 import io.grapevine.coordination.WorkCatalog;
-import io.grapevine.coordination.journal.LiveJobJournal;
 import io.grapevine.coordination.machine.LoadProbe;
 import io.grapevine.coordination.machine.MonotonicClock;
 import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.coordination.monitoring.JobTracing;
+import io.grapevine.coordination.store.LiveJobStore;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.worker.WorkerConfig;
 import java.util.List;
@@ -22,7 +22,7 @@ import java.util.random.RandomGenerator;
  * The parts of one peer.
  *
  * @param network exchanges messages with other peers; closed with the peer
- * @param journal keeps the peer's jobs
+ * @param store keeps the peer's jobs
  * @param ledger keeps the outcomes of all peers
  * @param catalog the work types that the peer knows
  * @param worker limits of its own work
@@ -41,7 +41,7 @@ import java.util.random.RandomGenerator;
  */
 public record PeerComponents(
     JobNetwork network,
-    JobJournal journal,
+    JobStore store,
     OutcomeLedger ledger,
     WorkCatalog catalog,
     WorkerConfig worker,
@@ -57,9 +57,9 @@ public record PeerComponents(
     JobTracing tracing,
     CallbackAdmission callbacks) {
 
-  /** Wraps the journal so that live jobs are kept in memory. */
+  /** Wraps the store so that live jobs are kept in memory. */
   public PeerComponents {
-    journal = new LiveJobJournal(journal);
+    store = new LiveJobStore(store);
     listeners = List.copyOf(listeners);
   }
 }

@@ -6,15 +6,15 @@ import io.grapevine.coordination.ChildPolicy;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationService.Watch;
-import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.JournalException;
-import io.grapevine.coordination.JournalReader;
+import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.ScheduleGuard;
+import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
@@ -132,18 +132,18 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
             watches,
             listeners,
             loop);
-    this.live = new LiveJobs(this, components.journal());
+    this.live = new LiveJobs(this, components.store());
     this.admission = new Admission(components);
     this.worker = new WorkerDriver(components, listeners, loop);
     this.announcer = new Announcer(this::announcement, this::announce, clock.instant());
     this.shutdown = new GracefulShutdown(components, loop, scheduler, worker, watches);
-    this.outcomes = new OutcomeWaits(components.journal(), scheduler, loop, watches, shutdown);
+    this.outcomes = new OutcomeWaits(components.store(), scheduler, loop, watches, shutdown);
   }
 
   /**
    * Starts a peer, which continues its unfinished jobs.
    *
-   * @throws JournalException if the journal cannot be read
+   * @throws StoreAccessException if the store cannot be read
    */
   public static PeerCoordination start(PeerComponents components) {
     PeerCoordination peer = new PeerCoordination(components);
@@ -168,7 +168,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
               recentWork.count(entries);
               events.appended(entries);
             });
-    journal().shared().watch(this::changedElsewhere, () -> {});
+    store().shared().watch(this::changedElsewhere, () -> {});
     scheduler.recover();
     worker.recoverResults();
     components.network().start(ownTypes, events);
@@ -179,7 +179,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   private void changedElsewhere(JobId job) {
     if (watches.has(job)) {
-      journal().history(job).reversed().stream().findFirst().ifPresent(watches::notifyOfJob);
+      store().history(job).reversed().stream().findFirst().ifPresent(watches::notifyOfJob);
     }
   }
 
@@ -218,16 +218,16 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     scheduler.enqueued(entries);
   }
 
-  private Submission store(JobEvent.Submitted admitted, JobJournal.@Nullable Key key) {
+  private Submission store(JobEvent.Submitted admitted, JobStore.@Nullable Key key) {
     JobEvent.Submitted entry = admitted;
     JobSpec spec = entry.spec();
     if (spec.payload().bytes().source() != null && !spec.isLive()) {
       // Store a large payload first, so that the write neither counts against the job's timeout nor
       // keeps a worker waiting.
       try {
-        entry = admission.entry(spec.withPayload(components.journal().keep(spec.payload())));
-      } catch (JournalException unwritable) {
-        return SchedulerDriver.unavailable(unwritable.trouble());
+        entry = admission.entry(spec.withPayload(components.store().keep(spec.payload())));
+      } catch (StoreAccessException unwritable) {
+        return SchedulerDriver.unavailable(unwritable.fault());
       }
     }
 
@@ -260,22 +260,22 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   }
 
   /** The jobs of this requester, including the live ones, which are not stored. */
-  public JournalReader journal() {
-    return components.journal();
+  public JobReader store() {
+    return components.store();
   }
 
   @Override
   public Optional<WaitReason> waitReason(JobId id) {
-    if (components.journal().isClaimed(id)) {
+    if (components.store().isClaimed(id)) {
       return scheduler.waitReason(id);
     }
     // Every requester makes offers for every lane, so it knows what the stored jobs wait for.
-    return journal()
+    return store()
         .queue()
         .waitOf(id)
         .filter(hold -> hold.reason() == StoredQueue.Reason.WORKER)
         .flatMap(hold -> scheduler.waitReason(hold.lane()))
-        .or(() -> journal().find(id).flatMap(this::waitReasonFromAfar));
+        .or(() -> store().find(id).flatMap(this::waitReasonFromAfar));
   }
 
   /** What the history and the announcements tell of a job that this scheduler knows nothing of. */
@@ -308,20 +308,20 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   public void cancelAll(List<JobSpec> jobs, String reason) {
     Function<JobSpec, CancelRequested> request = job -> new CancelRequested(job.id(), reason);
     components
-        .journal()
+        .store()
         .requestCancellations(jobs.stream().filter(job -> !job.isLive()).map(request).toList());
     jobs.stream().map(request).forEach(scheduler::post);
   }
 
   @Override
   public void runNow(JobId id) {
-    components.journal().makeDue(id);
+    components.store().makeDue(id);
     scheduler.post(new SchedulerEvent.RunRequested(id));
   }
 
   @Override
   public Set<JobId> delete(List<JobId> ids) {
-    return components.journal().delete(ids);
+    return components.store().delete(ids);
   }
 
   Listeners listeners() {
@@ -330,12 +330,12 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   @Override
   public Optional<Content> payload(JobId id) {
-    return journal()
+    return store()
         .find(id)
         .flatMap(
             job ->
                 components
-                    .journal()
+                    .store()
                     .payload(id)
                     .map(
                         payload ->
@@ -377,7 +377,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     CompletableFuture<Boolean> atWorker = new CompletableFuture<>();
     loop.post(EventPriority.GOSSIP, () -> atWorker.complete(worker.hasJob(id)));
     return atWorker.completeOnTimeout(true, STOP_LIMIT.toSeconds(), TimeUnit.SECONDS).join()
-        || journal()
+        || store()
             .find(id)
             .filter(job -> job.spec().isLive() || (!job.status().isFinal() && !job.isParent()))
             .isPresent();
@@ -395,10 +395,10 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   /** Counts the due jobs that wait for a worker, and notifies the listeners. Loop thread only. */
   private int queueDepth() {
-    Map<WorkType, StoredQueue.Due> stored = journal().queue().due();
+    Map<WorkType, StoredQueue.Due> stored = store().queue().due();
     Map<WorkType, Long> inMemory = scheduler.waitingByType();
     listeners.notifyEach(each -> each.waitingCounted(stored, inMemory, now()));
-    listeners.notifyEach(each -> each.pausesSeen(journal().queue().paused()));
+    listeners.notifyEach(each -> each.pausesSeen(store().queue().paused()));
     return (int)
         Stream.concat(
                 stored.values().stream().map(StoredQueue.Due::jobs), inMemory.values().stream())
@@ -494,7 +494,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     return new CoordinationSnapshot(
         jobs.active(),
         components.bounds().queue().maxActive(),
-        components.journal().queue().scheduled(),
+        components.store().queue().scheduled(),
         load.reserved(),
         load.running(),
         ownTypes.isEmpty() ? 0 : load.slots(),
@@ -564,7 +564,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
         available,
         load,
         components.version(),
-        isStopping ? List.of() : components.runner().variants(),
+        isStopping ? List.of() : components.runner().subtypes(),
         components.worker().attributes(),
         directory.interval(available, clock.instant()),
         components.runner().pausedFor(),

@@ -1,8 +1,8 @@
 package io.grapevine.coordination.peer;
 
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.StoreLimits;
-import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.StoredQueue.Size;
 import io.grapevine.coordination.Submission;
@@ -64,7 +64,7 @@ final class Quotas {
     Size used = queue.size(request.client()).plus(added);
     long room = isStored ? disk.get().forNewJobs() : Long.MAX_VALUE;
     if (room <= 0) {
-      return Optional.of(new Submission.StorageUnavailable(StoreTrouble.FULL, FULL_RETRY_AFTER));
+      return Optional.of(new Submission.StorageUnavailable(StoreFault.FULL, FULL_RETRY_AFTER));
     }
     if (used.bytes() + used.jobs() * ROW_BYTES > room) {
       return Optional.of(

@@ -7,8 +7,8 @@ import io.grapevine.coordination.BulkSubmission;
 import io.grapevine.coordination.Child;
 import io.grapevine.coordination.ChildList;
 import io.grapevine.coordination.CoordinationConfig;
+import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.Submission;
@@ -224,10 +224,10 @@ final class RequestRules {
    * the store.
    */
   Optional<Submission> checkPredecessors(
-      JournalReader journal, JobRequest request, Predicate<JobId> isOnItsWay) {
+      JobReader store, JobRequest request, Predicate<JobId> isPending) {
     for (JobId id : request.options().predecessors()) {
-      if (!isOnItsWay.test(id)
-          && journal.find(id).map(Job::spec).filter(job -> mayPrecede(job, request)).isEmpty()) {
+      if (!isPending.test(id)
+          && store.find(id).map(Job::spec).filter(job -> mayPrecede(job, request)).isEmpty()) {
         String list = request.options().needsSuccessOf(id) ? "after" : "afterAny";
         return outOfRange(
             id.equals(request.options().payloadFrom()) ? "payloadFrom" : list,
@@ -238,12 +238,12 @@ final class RequestRules {
   }
 
   /** The predecessors that these requests of one client may name. One query reads a thousand. */
-  static Set<JobId> validPredecessors(JournalReader journal, List<JobRequest> requests) {
+  static Set<JobId> validPredecessors(JobReader store, List<JobRequest> requests) {
     return requests.stream()
         .flatMap(request -> request.options().predecessors().stream())
         .distinct()
         .gather(Gatherers.windowFixed(BulkSubmission.MAX_JOBS))
-        .flatMap(ids -> journal.findAll(ids).stream())
+        .flatMap(ids -> store.findAll(ids).stream())
         .filter(job -> mayPrecede(job.spec(), requests.getFirst()))
         .map(Job::id)
         .collect(Collectors.toSet());

@@ -4,17 +4,17 @@ import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.BulkSubmission;
 import io.grapevine.coordination.CoordinationConfig;
-import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobNetwork;
-import io.grapevine.coordination.JournalException;
-import io.grapevine.coordination.StoreTrouble;
+import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.StoreAccessException;
+import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.Submission;
-import io.grapevine.coordination.journal.JournalWriter;
 import io.grapevine.coordination.loop.DeadlineListener;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
 import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.coordination.monitoring.CoordinationListener.Dropped;
+import io.grapevine.coordination.store.HistoryWriter;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -58,18 +58,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects the {@link Scheduler}, which is a pure state machine, with threads, the journal and the
+ * Connects the {@link Scheduler}, which is a pure state machine, with threads, the store and the
  * network.
  *
  * <p>The scheduler takes an event and the time, and returns effects. This class gives it the events
  * one at a time on the loop thread, so the scheduler needs no locks, and it carries the effects out
  * without ever blocking that thread. An effect that takes time is only started here, and its result
- * returns later as another event. That holds for writes to the journal, and for reads, which get a
+ * returns later as another event. That holds for writes to the store, and for reads, which get a
  * virtual thread each.
  *
  * <p>For example, a request thread calls {@link #submit}, which posts {@code Submitted} and blocks
  * on a future. On the loop thread the scheduler answers with an {@code Enqueue} or a {@code Write},
- * and this class queues that at the journal. When the journal has committed it, the future is
+ * and this class queues that at the store. When the store has committed it, the future is
  * completed, so the client gets its 202, and the scheduler gets an event that lets it release
  * whatever had to wait for durability. If the scheduler answers with {@code Rejected} instead, the
  * future gets the reason.
@@ -78,10 +78,10 @@ import org.slf4j.LoggerFactory;
  * queued and handled after the last of them. An exception from an effect of an attempt becomes an
  * event that fails that one job, so a defect does not stop the peer.
  *
- * <p>Methods belong to the loop thread unless they say otherwise. The {@link JobJournal.Ownership}
+ * <p>Methods belong to the loop thread unless they say otherwise. The {@link JobStore.Ownership}
  * methods run on threads of the store, and reach the scheduler by posting events.
  */
-final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
+final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
   private static final Logger LOG = LoggerFactory.getLogger(SchedulerDriver.class);
 
   /** How long a caller waits for the loop thread to answer a query. */
@@ -92,8 +92,8 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
 
   private final Scheduler scheduler;
   private final SchedulerConfig config;
-  private final JobJournal journal;
-  private final JournalWriter writer;
+  private final JobStore store;
+  private final HistoryWriter writer;
 
   private final JobNetwork network;
   private final JobWatches watches;
@@ -103,7 +103,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   private final EventLoop loop;
   private final StallDetector stalls;
 
-  /** Submissions of clients that wait for the journal. */
+  /** Submissions of clients that wait for the store. */
   private final Map<JobId, Pending> submissions = new ConcurrentHashMap<>();
 
   /**
@@ -121,7 +121,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   private volatile boolean isStopping;
   private volatile boolean storesWhileStopping;
 
-  private record Pending(JobJournal.@Nullable Key key, CompletableFuture<Submission> answer) {}
+  private record Pending(JobStore.@Nullable Key key, CompletableFuture<Submission> answer) {}
 
   SchedulerDriver(
       PeerComponents components,
@@ -130,7 +130,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
       JobWatches watches,
       Listeners listeners,
       EventLoop loop) {
-    this.journal = components.journal();
+    this.store = components.store();
     this.network = components.network();
     this.clock = components.clock();
     CoordinationConfig bounds = components.bounds();
@@ -142,7 +142,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
             bounds.lease(),
             ReconnectPolicy.defaults(),
             bounds.queue(),
-            journal.isDurable(),
+            store.isDurable(),
             bounds.mailboxCapacity());
     this.scheduler =
         new Scheduler(
@@ -152,8 +152,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
             type -> directory.capable(type, components.clock().instant()),
             kind -> directory.announces(kind, components.clock().instant()));
     this.writer =
-        new JournalWriter(
-            journal, action -> loop.post(EventPriority.COMMANDS, action), this::handle);
+        new HistoryWriter(store, action -> loop.post(EventPriority.COMMANDS, action), this::handle);
 
     this.watches = watches;
 
@@ -165,16 +164,16 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     this.load = scheduler.load();
   }
 
-  /** Recovers the unfinished jobs of this requester. Waits for the journal. */
+  /** Recovers the unfinished jobs of this requester. Waits for the store. */
   void recover() {
-    journal.own(this);
-    List<List<JobEvent>> unfinished = journal.unfinished();
+    store.own(this);
+    List<List<JobEvent>> unfinished = store.unfinished();
     if (!unfinished.isEmpty()) {
       LOG.info("{} unfinished jobs continue", unfinished.size());
     }
     // A cancellation must arrive with its job, which may have been claimed only to be cancelled.
     Map<JobId, SchedulerEvent.CancelRequested> cancellations = new HashMap<>();
-    journal.cancellations().forEach(request -> cancellations.put(request.job(), request));
+    store.cancellations().forEach(request -> cancellations.put(request.job(), request));
     for (List<JobEvent> history : unfinished) {
       post(
           new SchedulerEvent.Recovered(history, cancellations.get(history.getFirst().job()), null));
@@ -182,7 +181,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   }
 
   /** Submits a job, and blocks until it is stored, is rejected, or the wait times out. */
-  Submission submit(JobEvent.Submitted entry, JobJournal.@Nullable Key key) {
+  Submission submit(JobEvent.Submitted entry, JobStore.@Nullable Key key) {
     CompletableFuture<Submission> answer = new CompletableFuture<>();
     submissions.put(entry.job(), new Pending(key, answer));
     if (!post(new SchedulerEvent.Submitted(entry))) {
@@ -190,19 +189,19 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     }
     return answer
         .completeOnTimeout(
-            unavailable(StoreTrouble.SLOW), ADMISSION_LIMIT.toSeconds(), TimeUnit.SECONDS)
+            unavailable(StoreFault.SLOW), ADMISSION_LIMIT.toSeconds(), TimeUnit.SECONDS)
         .join();
   }
 
   /**
    * Stores a job without claiming it. Never waits, and the future does not fail. For any thread.
    */
-  CompletableFuture<Submission> store(JobEvent.Submitted entry, JobJournal.@Nullable Key key) {
+  CompletableFuture<Submission> store(JobEvent.Submitted entry, JobStore.@Nullable Key key) {
     return isStopping && !storesWhileStopping
         ? CompletableFuture.completedFuture(stopping())
         : enqueue(entry, key)
             .completeOnTimeout(
-                unavailable(StoreTrouble.SLOW), ADMISSION_LIMIT.toSeconds(), TimeUnit.SECONDS);
+                unavailable(StoreFault.SLOW), ADMISSION_LIMIT.toSeconds(), TimeUnit.SECONDS);
   }
 
   /**
@@ -210,20 +209,20 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
    *
    * @return empty if one of the keys was used before
    */
-  Optional<BulkSubmission> storeAll(List<JobEvent.Submitted> entries, List<JobJournal.Key> keys) {
+  Optional<BulkSubmission> storeAll(List<JobEvent.Submitted> entries, List<JobStore.Key> keys) {
     if (isStopping && !storesWhileStopping) {
       return Optional.of(new BulkSubmission.Refused(0, stopping()));
     }
     List<JobId> ids;
     try {
       ids =
-          journal
+          store
               .enqueueAll(entries, keys)
               .copy()
               .orTimeout(ADMISSION_LIMIT.toSeconds(), TimeUnit.SECONDS)
               .join();
-    } catch (CompletionException | JournalException failure) {
-      return Optional.of(new BulkSubmission.Refused(0, unavailable(troubleOf(failure))));
+    } catch (CompletionException | StoreAccessException failure) {
+      return Optional.of(new BulkSubmission.Refused(0, unavailable(faultOf(failure))));
     }
     Set<JobId> answers = Set.copyOf(ids);
     enqueued(entries.stream().filter(entry -> answers.contains(entry.job())).toList());
@@ -253,10 +252,10 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   }
 
   private CompletableFuture<Submission> enqueue(
-      JobEvent.Submitted entry, JobJournal.@Nullable Key key) {
-    return journal
+      JobEvent.Submitted entry, JobStore.@Nullable Key key) {
+    return store
         .enqueue(entry, key)
-        .exceptionally(failure -> unavailable(troubleOf(failure)))
+        .exceptionally(failure -> unavailable(faultOf(failure)))
         .thenApply(
             answer -> {
               if (answer instanceof Submission.Accepted) {
@@ -302,23 +301,23 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     }
   }
 
-  /** The answer to a submission that the journal has not confirmed. */
-  static Submission unavailable(StoreTrouble trouble) {
-    return new Submission.StorageUnavailable(trouble, JobQueueLimits.MIN_RETRY_AFTER);
+  /** The answer to a submission that the store has not confirmed. */
+  static Submission unavailable(StoreFault fault) {
+    return new Submission.StorageUnavailable(fault, JobQueueLimits.MIN_RETRY_AFTER);
   }
 
-  private static StoreTrouble troubleOf(@Nullable Throwable failure) {
+  private static StoreFault faultOf(@Nullable Throwable failure) {
     return switch (failure) {
-      case null -> StoreTrouble.UNAVAILABLE;
-      case JournalException failed -> failed.trouble();
-      case TimeoutException _ -> StoreTrouble.SLOW;
-      default -> troubleOf(failure.getCause());
+      case null -> StoreFault.UNAVAILABLE;
+      case StoreAccessException failed -> failed.fault();
+      case TimeoutException _ -> StoreFault.SLOW;
+      default -> faultOf(failure.getCause());
     };
   }
 
-  /** Why the journal accepts no entry now. */
-  private StoreTrouble trouble() {
-    return Objects.requireNonNullElse(journal.health().trouble(), StoreTrouble.UNAVAILABLE);
+  /** Why the store accepts no entry now. */
+  StoreFault fault() {
+    return Objects.requireNonNullElse(store.health().fault(), StoreFault.UNAVAILABLE);
   }
 
   /** Posts an event for the scheduler; false if the loop is stopped. For any thread. */
@@ -421,9 +420,9 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     isStopping = true;
   }
 
-  /** Lets {@link #store} and {@link #storeAll} work for as long as the journal does. */
+  /** Lets {@link #store} and {@link #storeAll} work for as long as the store does. */
   void storeWhileStopping() {
-    storesWhileStopping = journal.isDurable();
+    storesWhileStopping = store.isDurable();
   }
 
   @Override
@@ -482,7 +481,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     switch (effect) {
       case SchedulerEffect.Write write -> write(List.of(write));
       case SchedulerEffect.Enqueue(var entry) -> enqueueForClient(entry);
-      case SchedulerEffect.Claim claim -> journal.claim(claim);
+      case SchedulerEffect.Claim claim -> store.claim(claim);
       case SchedulerEffect.GiveBack it -> {
         writer.giveBack(it);
         listeners.notifyEach(each -> each.jobReturned(it.job()));
@@ -521,7 +520,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     if (client != null) {
       var _ =
           written
-              .exceptionally(failure -> unavailable(troubleOf(failure)))
+              .exceptionally(failure -> unavailable(faultOf(failure)))
               .thenAccept(client.answer()::complete);
     }
   }
@@ -536,17 +535,17 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     listeners.notifyEach(each -> each.jobEvent(event));
   }
 
-  /** Reads from the journal on a separate thread, which may wait. */
+  /** Reads from the store on a separate thread, which may wait. */
   private void read(SchedulerEffect request, Supplier<SchedulerEvent> reading) {
     Thread.ofVirtual()
-        .name("grapevine-journal-reader")
+        .name("grapevine-store-reader")
         .start(
             () -> {
               SchedulerEvent answer = new SchedulerEvent.ReadFailed(request);
               try {
                 answer = reading.get();
               } catch (RuntimeException | VirtualMachineError failure) {
-                LOG.debug("the journal cannot be read; the scheduler asks again", failure);
+                LOG.debug("the store cannot be read; the scheduler asks again", failure);
               }
               post(answer);
             });
@@ -554,16 +553,16 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
 
   private SchedulerEvent histories(SchedulerEffect.ReadHistories request) {
     Set<JobId> jobs = request.jobs();
-    if (!journal.health().works()) {
+    if (!store.health().works()) {
       return new SchedulerEvent.ReadFailed(request);
     }
     Map<JobId, List<JobEvent>> found = new LinkedHashMap<>();
-    for (List<JobEvent> history : journal.unfinished(jobs::contains)) {
+    for (List<JobEvent> history : store.unfinished(jobs::contains)) {
       found.put(history.getFirst().job(), history);
     }
     for (JobId job : jobs) {
       List<JobEvent> history = found.containsKey(job) ? List.of() : historyIfSound(job);
-      // An unfinished job that the journal does not list for this requester belongs to another one.
+      // An unfinished job that the store does not list for this requester belongs to another one.
       if (!history.isEmpty() && history.getLast() instanceof JobEvent.Concluded) {
         found.put(job, history);
       }
@@ -577,7 +576,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
    */
   private List<JobEvent> historyIfSound(JobId job) {
     try {
-      return journal.history(job);
+      return store.history(job);
     } catch (RuntimeException failure) {
       if (DamagedDataException.isCauseOf(failure)) {
         return List.of();
@@ -592,7 +591,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
       case STOPPING ->
           new Submission.NotAccepting(
               "This peer is about to stop. Use another peer, or retry later.", retryAfter);
-      case STORE_UNAVAILABLE -> new Submission.StorageUnavailable(trouble(), retryAfter);
+      case STORE_UNAVAILABLE -> new Submission.StorageUnavailable(fault(), retryAfter);
       case QUEUE_FULL -> new Submission.QueueFull(retryAfter);
     };
   }

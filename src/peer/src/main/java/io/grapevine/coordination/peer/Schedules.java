@@ -4,11 +4,11 @@ import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.Cron;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.ScheduleGuard;
 import io.grapevine.coordination.ScheduleService;
 import io.grapevine.coordination.ScheduleStore;
+import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.job.Job;
@@ -111,7 +111,8 @@ public final class Schedules implements ScheduleService, AutoCloseable {
     store.put(id, origin, cron, template, wallClock.instant(), isPaused);
     task.wake();
     return new Stored(
-        store.find(id).orElseThrow(() -> new JournalException("it has just been deleted")), isNew);
+        store.find(id).orElseThrow(() -> new StoreAccessException("it has just been deleted")),
+        isNew);
   }
 
   @Override

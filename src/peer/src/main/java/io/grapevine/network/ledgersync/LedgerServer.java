@@ -41,7 +41,7 @@ final class LedgerServer {
     this.clock = clock;
   }
 
-  ProtocolBinding binding(Predicate<PeerId> isGuest, NetworkObserver observer) {
+  ProtocolBinding binding(Predicate<PeerId> isRestricted, NetworkObserver observer) {
     return new ProtocolBinding(
         Topics.LEDGER_PROTOCOL,
         STREAMS_PER_PEER,
@@ -51,7 +51,7 @@ final class LedgerServer {
             MAX_SILENCE,
             observer,
             (request, peer) -> {
-              if (isGuest.test(peer)) {
+              if (isRestricted.test(peer)) {
                 throw new IOException("an invited worker may not read the ledger");
               }
               return answer(request);

@@ -73,7 +73,7 @@ public final class LedgerSync implements AutoCloseable {
 
   private final NetworkObserver observer;
   private final LedgerClient client;
-  private final Predicate<PeerId> isGuest;
+  private final Predicate<PeerId> isRestricted;
 
   private final Set<PeerId> forgers = Collections.newSetFromMap(new BoundedMap<>(MAX_FORGERS));
   private final CountDownLatch closed = new CountDownLatch(1);
@@ -117,14 +117,14 @@ public final class LedgerSync implements AutoCloseable {
   LedgerSync(
       PeerNetwork network,
       OutcomeLedger ledger,
-      Predicate<PeerId> isGuest,
+      Predicate<PeerId> isRestricted,
       InstantSource clock,
       InstantSource wall,
       NetworkObserver observer,
       Duration readLimit,
       Duration tick) {
     this.tick = tick;
-    this.isGuest = isGuest;
+    this.isRestricted = isRestricted;
     this.network = network;
     this.wall = wall;
     this.observer = observer;
@@ -136,7 +136,7 @@ public final class LedgerSync implements AutoCloseable {
             .findFirst()
             .orElse(now.minus(FIRST_WINDOW));
     this.window = new Window(since, now);
-    network.host().register(new LedgerServer(ledger, clock).binding(isGuest, observer));
+    network.host().register(new LedgerServer(ledger, clock).binding(isRestricted, observer));
     network
         .host()
         .addListener(
@@ -162,11 +162,11 @@ public final class LedgerSync implements AutoCloseable {
   public static LedgerSync start(
       PeerNetwork network,
       OutcomeLedger ledger,
-      Predicate<PeerId> isGuest,
+      Predicate<PeerId> isRestricted,
       InstantSource clock,
       NetworkObserver observer) {
     return new LedgerSync(
-        network, ledger, isGuest, clock, InstantSource.system(), observer, READ_LIMIT, TICK);
+        network, ledger, isRestricted, clock, InstantSource.system(), observer, READ_LIMIT, TICK);
   }
 
   private void run() {
@@ -210,7 +210,7 @@ public final class LedgerSync implements AutoCloseable {
         network.host().connections().stream()
             .map(ConnectionSnapshot::peer)
             .distinct()
-            .filter(peer -> !forgers.contains(peer) && !isGuest.test(peer))
+            .filter(peer -> !forgers.contains(peer) && !isRestricted.test(peer))
             .collect(Collectors.toCollection(ArrayList::new));
     Collections.shuffle(peers);
     return peers;

@@ -282,7 +282,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
         });
     if (state.isListed()) {
       exchange.register();
-      host.register(Departure.binding(this));
+      host.register(LeaveProtocol.binding(this));
     }
   }
 
@@ -615,7 +615,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
               .formatted(senior.stream().map(this::label).collect(Collectors.joining(" or "))));
     }
     // The removal itself may end the connection before the confirmation has come.
-    if (!Departure.request(host, administrator) && !isRemoved()) {
+    if (!LeaveProtocol.request(host, administrator) && !isRemoved()) {
       throw new MembershipException(
           "%s did not confirm the removal. Look at its log, and leave again."
               .formatted(label(administrator)));

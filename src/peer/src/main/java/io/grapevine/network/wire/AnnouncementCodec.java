@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.WellFormedText;
 import io.grapevine.job.message.Announcement;
-import io.grapevine.job.message.Variant;
+import io.grapevine.job.message.Subtype;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Load;
 import io.grapevine.libp2p.identity.PeerRecord;
@@ -33,7 +33,7 @@ public final class AnnouncementCodec {
   static final int MAX_VERSION_LENGTH = 64;
   private static final int MAX_CAPABILITIES = 64;
 
-  /** Bytes before an attribute or a variant: its tag and its length. */
+  /** Bytes before an attribute or a subtype: its tag and its length. */
   private static final int MAX_FIELD_OVERHEAD = 3;
 
   private AnnouncementCodec() {}
@@ -68,18 +68,18 @@ public final class AnnouncementCodec {
     if (peerRecord.length <= MAX_PEER_RECORD_BYTES) {
       message.setPeerRecord(ByteString.copyFrom(peerRecord));
     }
-    // Variants, attributes and obstacles that would make the message too long are left out.
+    // Subtypes, attributes and obstacles that would make the message too long are left out.
     int length = message.build().getSerializedSize();
-    for (Variant variant : announcement.variants()) {
+    for (Subtype subtype : announcement.subtypes()) {
       var encoded =
-          io.grapevine.network.wire.Variant.newBuilder()
-              .setWorkType(variant.type().name())
-              .setName(variant.name())
-              .addAllDetails(WireFields.attributes(variant.details()))
+          io.grapevine.network.wire.Subtype.newBuilder()
+              .setWorkType(subtype.type().name())
+              .setName(subtype.name())
+              .addAllDetails(WireFields.attributes(subtype.details()))
               .build();
       length += encoded.getSerializedSize() + MAX_FIELD_OVERHEAD;
       if (length <= MAX_BYTES) {
-        message.addVariants(encoded);
+        message.addSubtypes(encoded);
       }
     }
     for (var attribute : WireFields.attributes(announcement.attributes())) {
@@ -124,7 +124,7 @@ public final class AnnouncementCodec {
             types,
             load,
             version,
-            variants(message),
+            subtypes(message),
             attributes(message),
             Duration.ofMillis(Integer.toUnsignedLong(message.getIntervalMs())),
             WireFields.duration(message.getPausedMs(), 0),
@@ -155,21 +155,21 @@ public final class AnnouncementCodec {
     }
   }
 
-  private static List<Variant> variants(io.grapevine.network.wire.Announcement message)
+  private static List<Subtype> subtypes(io.grapevine.network.wire.Announcement message)
       throws MalformedException {
     require(
-        message.getVariantsCount() <= Variant.MAX_COUNT, "announcement names too many variants");
-    List<Variant> variants = new ArrayList<>();
-    for (var variant : message.getVariantsList()) {
+        message.getSubtypesCount() <= Subtype.MAX_COUNT, "announcement names too many subtypes");
+    List<Subtype> subtypes = new ArrayList<>();
+    for (var subtype : message.getSubtypesList()) {
       try {
-        WorkType type = WireFields.workType(variant.getWorkType());
-        Attributes details = WireFields.attributes(variant.getDetailsList());
-        variants.add(new Variant(type, variant.getName(), details));
+        WorkType type = WireFields.workType(subtype.getWorkType());
+        Attributes details = WireFields.attributes(subtype.getDetailsList());
+        subtypes.add(new Subtype(type, subtype.getName(), details));
       } catch (IllegalArgumentException wrong) {
         throw new MalformedException(String.valueOf(wrong.getMessage()));
       }
     }
-    return variants;
+    return subtypes;
   }
 
   /**

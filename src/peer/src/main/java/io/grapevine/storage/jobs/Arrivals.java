@@ -1,6 +1,6 @@
 package io.grapevine.storage.jobs;
 
-import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.JobStore;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
@@ -42,9 +42,9 @@ final class Arrivals {
   private final List<@Nullable Object[]> cancellations = new ArrayList<>();
 
   private record Row(
-      JobId id, JobJournal.@Nullable Key key, int version, String history, boolean isNew) {}
+      JobId id, JobStore.@Nullable Key key, int version, String history, boolean isNew) {}
 
-  private record Arrival(Job job, JobJournal.@Nullable Key key) {}
+  private record Arrival(Job job, JobStore.@Nullable Key key) {}
 
   /**
    * What the step has done.
@@ -86,7 +86,7 @@ final class Arrivals {
     String key = row.getString(2);
     return new Row(
         Columns.job(row.getBytes(1)),
-        key == null ? null : new JobJournal.Key(key, Digest.ofDigest(row.getBytes(3))),
+        key == null ? null : new JobStore.Key(key, Digest.ofDigest(row.getBytes(3))),
         row.getInt(4),
         Objects.requireNonNullElse(row.getString(5), ""),
         row.getLong(6) == 0);

@@ -2,7 +2,7 @@ package io.grapevine.storage.jobs;
 
 import static java.util.Objects.requireNonNull;
 
-import io.grapevine.coordination.JobJournal.Ownership;
+import io.grapevine.coordination.JobStore.Ownership;
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -196,7 +196,7 @@ final class Claims implements AutoCloseable {
         };
     Set<Long> unanswered = new HashSet<>(requests.keySet());
     try {
-      JournalFailures.join(database.writer().call(claimAll))
+      StoreFailures.join(database.writer().call(claimAll))
           .forEach(
               (lane, result) -> {
                 unanswered.remove(lane);
@@ -223,7 +223,7 @@ final class Claims implements AutoCloseable {
           database.notifications().publish(taken.row().id().toString());
         }
         List<JobEvent> history =
-            awarded == null ? JournalFailures.read(() -> remember(taken.row())) : awarded.history();
+            awarded == null ? StoreFailures.read(() -> remember(taken.row())) : awarded.history();
         if (!history.isEmpty()) {
           claimed.add(taken.row().fromQueue(history, clock.instant()));
         }
@@ -381,9 +381,9 @@ final class Claims implements AutoCloseable {
     JobId undelivered = null;
     try {
       List<JobTables.Claimed> found =
-          JournalFailures.join(database.writer().call(batch -> read(batch, source)));
+          StoreFailures.join(database.writer().call(batch -> read(batch, source)));
       for (JobTables.Claimed row : found) {
-        List<JobEvent> history = JournalFailures.read(() -> remember(row));
+        List<JobEvent> history = StoreFailures.read(() -> remember(row));
         if (!history.isEmpty()) {
           undelivered = row.id();
           receiver.accept(

@@ -2,8 +2,8 @@ package io.grapevine.storage.jobs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.journal.EventCodec;
-import io.grapevine.coordination.journal.Success;
+import io.grapevine.coordination.store.EventCodec;
+import io.grapevine.coordination.store.Success;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.data.WellFormedText;

@@ -1,9 +1,8 @@
 package io.grapevine.storage.jobs;
 
-
 import io.grapevine.coordination.CallbackStore;
 import io.grapevine.coordination.ChildPolicy;
-import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.ScheduleStore;
 import io.grapevine.coordination.SharedStore;
@@ -55,11 +54,11 @@ public final class JobStorage implements AutoCloseable {
   final SharedStore shared;
 
   private final Database database;
-  private final SqlJobJournal jobs;
+  private final SqlJobStore jobs;
   private volatile @Nullable ParentWatch parents;
   private volatile @Nullable SecretEraser eraser;
 
-  private JobStorage(PeerId self, Database database, JournalConfig config, InstantSource clock) {
+  private JobStorage(PeerId self, Database database, JobStoreConfig config, InstantSource clock) {
     this.self = self;
     this.database = database;
     this.clock = clock;
@@ -82,7 +81,7 @@ public final class JobStorage implements AutoCloseable {
     this.retention = new Retention(database, tables, counts, config, clock, cache::remove);
     this.callbacks = new SqlCallbackStore(self, database, tables);
     this.shared = config.mayBeShared() ? new SqlSharedStore(database) : SharedStore.NONE;
-    this.jobs = new SqlJobJournal(this);
+    this.jobs = new SqlJobStore(this);
   }
 
   /**
@@ -92,7 +91,7 @@ public final class JobStorage implements AutoCloseable {
    * @throws StoreException if the database does not work
    */
   public static JobStorage open(
-      Database database, PeerId self, JournalConfig config, InstantSource clock) {
+      Database database, PeerId self, JobStoreConfig config, InstantSource clock) {
     JobStorage storage = new JobStorage(self, database, config, clock);
     storage.lease.register();
     storage.retention.start();
@@ -119,7 +118,7 @@ public final class JobStorage implements AutoCloseable {
   }
 
   /** Starts making the children of parents, and ending those parents. Only a requester does. */
-  public void tendParents(ChildPolicy policy, Spool spool) {
+  public void startParentWatch(ChildPolicy policy, Spool spool) {
     Map<JobId, BatchPlan> plans = Collections.synchronizedMap(new BoundedMap<>(MAX_PLANS));
     ParentWatch watch =
         new ParentWatch(new Parent.Context(self, this, tables, trees, policy, spool, clock, plans));
@@ -128,7 +127,7 @@ public final class JobStorage implements AutoCloseable {
   }
 
   /** The jobs of this store. */
-  public SqlJobJournal jobs() {
+  public SqlJobStore jobs() {
     return jobs;
   }
 
@@ -153,7 +152,7 @@ public final class JobStorage implements AutoCloseable {
   }
 
   /** Starts claiming jobs, and keeps the lease. */
-  void start(JobJournal.Ownership ownership) {
+  void start(JobStore.Ownership ownership) {
     claims.start(ownership);
     database.notifications().subscribe(hint -> hinted(hint, ownership));
     // A fail-over of the database may have taken back outcomes too.
@@ -171,7 +170,7 @@ public final class JobStorage implements AutoCloseable {
     }
   }
 
-  private void hinted(String hint, JobJournal.Ownership ownership) {
+  private void hinted(String hint, JobStore.Ownership ownership) {
     if (hint.startsWith(DUE_HINT)) {
       JobId.parse(hint.substring(DUE_HINT.length()))
           .map(SchedulerEvent.RunRequested::new)

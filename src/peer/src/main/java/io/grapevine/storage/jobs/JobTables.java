@@ -5,12 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.coordination.Caller;
-import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobQuery.Scope;
-import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.StoredQueue.Reason;
-import io.grapevine.coordination.journal.EventCodec;
+import io.grapevine.coordination.store.EventCodec;
 import io.grapevine.job.Client;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
@@ -121,7 +121,7 @@ final class JobTables {
       Job job,
       String history,
       Content payload,
-      JobJournal.@Nullable Key key,
+      JobStore.@Nullable Key key,
       boolean isClaimed,
       boolean hasSecrets) {}
 
@@ -201,7 +201,7 @@ final class JobTables {
    */
   void insertArrival(WriteBatch batch, NewJob row) throws SQLException {
     JobSpec job = row.job().spec();
-    JobJournal.Key key = row.key();
+    JobStore.Key key = row.key();
     Reason first =
         key == null && job.options().uniqueKey() == null ? firstReason(job) : Reason.PREDECESSOR;
     insertRow(
@@ -218,7 +218,7 @@ final class JobTables {
    * @param triedAt when a lock has kept the job from going on, or 0. A job that then waits for its
    *     predecessors does not hold up its concurrency key
    */
-  static @Nullable Object[] arrivalRow(JobSpec job, JobJournal.@Nullable Key key, long triedAt) {
+  static @Nullable Object[] arrivalRow(JobSpec job, JobStore.@Nullable Key key, long triedAt) {
     boolean keepsPlace =
         job.options().runAt() == null && (triedAt == 0 || job.options().predecessors().isEmpty());
     return new @Nullable Object[] {
@@ -313,7 +313,7 @@ final class JobTables {
         HistoryText.afterSubmission(row.history()));
     batch.addRequired(
         sql("insert_job"),
-        () -> new IllegalStateException("job " + job.id() + " is in the journal already"),
+        () -> new IllegalStateException("job " + job.id() + " is in the store already"),
         values.toArray());
     List<@Nullable Object> submission =
         new ArrayList<>(List.of(Columns.id(job.id()), HistoryText.submission(row.history())));
@@ -322,7 +322,7 @@ final class JobTables {
   }
 
   /** The values of the statement {@code insert_key}. */
-  static Object[] keyRow(Job job, JobJournal.Key key, JobId answer) {
+  static Object[] keyRow(Job job, JobStore.Key key, JobId answer) {
     return new Object[] {
       key.value(),
       key.fingerprint().toBytes(),
@@ -373,7 +373,7 @@ final class JobTables {
     predecessors.removeAll(locked);
     predecessors.removeAll(awaitEnds(batch, predecessors));
     if (!predecessors.isEmpty()) {
-      throw new JournalException(
+      throw new StoreAccessException(
           "job " + predecessors.iterator().next() + " has just been deleted");
     }
     for (JobSpec job : jobs) {
@@ -520,8 +520,8 @@ final class JobTables {
         self.toString());
   }
 
-  private static JournalException takenOver(JobId job) {
-    return new JournalException(
+  private static StoreAccessException takenOver(JobId job) {
+    return new StoreAccessException(
         "job " + job + " was cancelled, or was taken over by another requester");
   }
 

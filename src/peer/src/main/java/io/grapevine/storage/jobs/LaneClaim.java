@@ -1,6 +1,6 @@
 package io.grapevine.storage.jobs;
 
-import io.grapevine.coordination.journal.EventCodec;
+import io.grapevine.coordination.store.EventCodec;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.scheduler.SchedulerEffect.Claim;

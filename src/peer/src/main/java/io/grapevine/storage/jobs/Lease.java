@@ -1,6 +1,6 @@
 package io.grapevine.storage.jobs;
 
-import io.grapevine.coordination.JobJournal.Ownership;
+import io.grapevine.coordination.JobStore.Ownership;
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.jobs.Owners.Gone;
@@ -95,7 +95,7 @@ final class Lease implements AutoCloseable {
   /** When the latest renewal began, by {@link System#nanoTime}. Only the task uses it. */
   private long renewedAt = System.nanoTime();
 
-  Lease(PeerId self, Database database, JournalConfig config) {
+  Lease(PeerId self, Database database, JobStoreConfig config) {
     this.self = self;
     this.database = database;
     this.writer = database.writer();
@@ -130,9 +130,9 @@ final class Lease implements AutoCloseable {
             tick,
             () -> {
               try {
-                return JournalFailures.read(() -> tick(ownership, claims));
+                return StoreFailures.read(() -> tick(ownership, claims));
               } catch (StoreException | CompletionException | Owners.EpochOverException failed) {
-                throw JournalFailures.journalException(failed);
+                throw StoreFailures.accessException(failed);
               }
             });
     database

@@ -7,7 +7,7 @@ import io.grapevine.coordination.ChildList;
 import io.grapevine.coordination.ChildPolicy;
 import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.JoinedResults;
-import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Concurrency;
@@ -91,7 +91,7 @@ final class Parent {
 
     /** Runs statements with the planner settings of the writer, and waits for their commit. */
     <T> T call(GroupWriter.Call<T> call) {
-      return JournalFailures.join(database().writer().call(call));
+      return StoreFailures.join(database().writer().call(call));
     }
   }
 
@@ -151,7 +151,7 @@ final class Parent {
       if (row.isDeleted()) {
         context
             .call(batch -> deleteChildren(context, id, batch))
-            .forEach(context.storage().jobs()::forget);
+            .forEach(context.storage().cache::remove);
       } else if (row.isWaiting()) {
         JobTables tables = context.tables();
         var stored =
@@ -333,7 +333,7 @@ final class Parent {
             new JobEvent.FannedOut(spec.id(), context.clock().instant(), null, null),
             spec.isBatch() ? null : list);
       }
-    } catch (JournalException failed) {
+    } catch (StoreAccessException failed) {
       throw failed.getCause() instanceof RefusedException refused ? refused : failed;
     }
   }

@@ -46,7 +46,7 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
   private final JobTables tables;
   private final JdbcClient reads;
   private final PeriodicTask task =
-      new PeriodicTask("store-counts", MIN_INTERVAL, () -> JournalFailures.read(this::count));
+      new PeriodicTask("store-counts", MIN_INTERVAL, () -> StoreFailures.read(this::count));
 
   /** Held during a count. */
   private final Object counting = new Object();
@@ -188,7 +188,7 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
     byte[] id = Columns.id(job);
     String predecessors =
         "SELECT predecessor FROM job_predecessors WHERE job = ? ORDER BY predecessor";
-    return JournalFailures.read(
+    return StoreFailures.read(
         () -> {
           List<JobId> unfinished = reads.sql(predecessors).param(id).query(JobTables::id).list();
           return reads
@@ -206,7 +206,7 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
   }
 
   List<Queues.Ends> endsSince(Instant start, Duration period) {
-    return JournalFailures.read(
+    return StoreFailures.read(
         () ->
             reads
                 .sql(tables.sql("count_recent_ends"))

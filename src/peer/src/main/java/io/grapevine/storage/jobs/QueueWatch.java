@@ -4,11 +4,11 @@ import static io.grapevine.limits.Comparables.max;
 import static io.grapevine.limits.Comparables.min;
 import static java.util.Objects.requireNonNull;
 
-import io.grapevine.coordination.JobJournal.Ownership;
+import io.grapevine.coordination.JobStore.Ownership;
 import io.grapevine.coordination.loop.PeriodicTask;
-import io.grapevine.job.Allowance;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.StartBudget;
 import io.grapevine.job.WorkType;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.storage.sql.Columns;
@@ -69,7 +69,7 @@ final class QueueWatch implements AutoCloseable {
   private final LaneScan lanes;
   private final Consumer<JobId> wakeParent;
   private final PeriodicTask task =
-      new PeriodicTask("store-queue", MAX_SLEEP, () -> JournalFailures.read(this::poll));
+      new PeriodicTask("store-queue", MAX_SLEEP, () -> StoreFailures.read(this::poll));
 
   /** The jobs that were claimed to be ended, and may not have ended yet. */
   private final Set<JobId> ending = new HashSet<>();
@@ -196,7 +196,7 @@ final class QueueWatch implements AutoCloseable {
   private boolean promote() {
     GroupWriter.Call<Promotion.Result> pass =
         batch -> new Promotion(batch, tables, database.dialect(), clock.instant()).run();
-    Promotion.Result result = JournalFailures.join(database.writer().call(pass));
+    Promotion.Result result = StoreFailures.join(database.writer().call(pass));
     if (!result.filledLanes().isEmpty()) {
       lanes
           .firstJobsOutOfSight(result.filledLanes())
@@ -245,13 +245,13 @@ final class QueueWatch implements AutoCloseable {
 
   /** Shows the scheduler what the queues allow, and returns the time until that may be more. */
   private Duration reportRules(Ownership owner) {
-    Map<WorkType, Allowance> allowances = new TreeMap<>();
+    Map<WorkType, StartBudget> startBudgets = new TreeMap<>();
     Duration soonest = MAX_SLEEP;
     for (SqlQueues.Rules rules : queues.poll()) {
-      allowances.put(rules.type(), rules.allowance());
+      startBudgets.put(rules.type(), rules.startBudget());
       soonest = min(soonest, rules.growsIn());
     }
-    owner.report(new SchedulerEvent.QueuesSeen(allowances));
+    owner.report(new SchedulerEvent.QueuesSeen(startBudgets));
     return soonest;
   }
 
@@ -264,11 +264,11 @@ final class QueueWatch implements AutoCloseable {
     // expired jobs.
     GroupWriter.Call<List<Doomed>> find =
         batch -> batch.query(tables.sql("expired_jobs"), QueueWatch::doomed, now, MAX_ENDING);
-    List<Doomed> found = JournalFailures.join(database.writer().call(find));
+    List<Doomed> found = StoreFailures.join(database.writer().call(find));
     String ids = database.dialect().anyOf(found.stream().map(Doomed::id).toList());
     GroupWriter.Call<List<JobId>> postpone =
         batch -> batch.query(tables.sql("postpone_expiry"), JobTables::id, now, now, ids, now);
-    Set<JobId> spared = Set.copyOf(JournalFailures.join(database.writer().call(postpone)));
+    Set<JobId> spared = Set.copyOf(StoreFailures.join(database.writer().call(postpone)));
     return end(found.stream().filter(job -> !spared.contains(job.id())).toList())
         || !spared.isEmpty();
   }

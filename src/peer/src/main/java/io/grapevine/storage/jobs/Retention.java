@@ -98,7 +98,7 @@ final class Retention implements AutoCloseable {
   private final JobTables tables;
   private final QueueCounts counts;
   private final JdbcClient reads;
-  private final JournalConfig config;
+  private final JobStoreConfig config;
   private final InstantSource clock;
   private final Consumer<JobId> listener;
   private final PeriodicTask task;
@@ -110,7 +110,7 @@ final class Retention implements AutoCloseable {
       Database database,
       JobTables tables,
       QueueCounts counts,
-      JournalConfig config,
+      JobStoreConfig config,
       InstantSource clock,
       Consumer<JobId> listener) {
     this.database = database;
@@ -124,7 +124,7 @@ final class Retention implements AutoCloseable {
         PeriodicTask.every(
             database.isDurable() ? INTERVAL : INTERVAL_IN_MEMORY,
             "store-retention",
-            () -> JournalFailures.run(this::apply));
+            () -> StoreFailures.run(this::apply));
   }
 
   void start() {
@@ -185,7 +185,7 @@ final class Retention implements AutoCloseable {
     while (left > 0 && !task.isClosed()) {
       long portion = Math.min(left, BYTES_PER_WRITE);
       List<Payload> dropped =
-          JournalFailures.await(
+          StoreFailures.await(
               database.writer().call(batch -> dropOldest(batch, portion, sparedSince)),
               WRITE_LIMIT);
       dropped.forEach(it -> freed.merge(it.client(), it.bytes(), Long::sum));
@@ -258,7 +258,7 @@ final class Retention implements AutoCloseable {
         && !reads.sql(any).params(client, before).query(Integer.class).list().isEmpty()) {
       long limit = Math.min(wanted - deleted, KEYS_PER_WRITE);
       deleted +=
-          JournalFailures.await(
+          StoreFailures.await(
               database
                   .writer()
                   .call(
@@ -338,7 +338,7 @@ final class Retention implements AutoCloseable {
         "SELECT id, content_size, finished_at FROM jobs WHERE outcome IS NOT NULL AND " + condition;
     RowMapper<Finished> mapper =
         (row, _) -> new Finished(Columns.job(row.getBytes(1)), row.getLong(2), row.getLong(3));
-    return JournalFailures.await(
+    return StoreFailures.await(
         database.writer().call(batch -> batch.query(sql, mapper, values)), WRITE_LIMIT);
   }
 
@@ -356,7 +356,7 @@ final class Retention implements AutoCloseable {
         };
     Optional<List<JobId>> done = Optional.empty();
     while (done.isEmpty() && !jobs.isEmpty() && !task.isClosed()) {
-      done = JournalFailures.await(database.writer().call(step), WRITE_LIMIT);
+      done = StoreFailures.await(database.writer().call(step), WRITE_LIMIT);
     }
     Set<JobId> gone = new LinkedHashSet<>(done.orElse(List.of()));
     gone.forEach(listener);
@@ -389,7 +389,7 @@ final class Retention implements AutoCloseable {
   }
 
   private void write(Write write) {
-    JournalFailures.await(database.writer().submit(write), WRITE_LIMIT);
+    StoreFailures.await(database.writer().submit(write), WRITE_LIMIT);
   }
 
   @Override

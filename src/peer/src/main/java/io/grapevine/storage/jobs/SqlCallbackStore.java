@@ -158,7 +158,7 @@ final class SqlCallbackStore implements CallbackStore {
 
   @Override
   public Optional<Job> job(JobId id) {
-    return Optional.ofNullable(JournalFailures.read(() -> tables.findAll(List.of(id))).get(id));
+    return Optional.ofNullable(StoreFailures.read(() -> tables.findAll(List.of(id))).get(id));
   }
 
   @Override
@@ -174,12 +174,12 @@ final class SqlCallbackStore implements CallbackStore {
 
   private <T> List<T> query(String columns, WhereClause where, String end, RowMapper<T> mapper) {
     String sql = "SELECT " + columns + " FROM callbacks" + where + end;
-    return JournalFailures.read(
+    return StoreFailures.read(
         () -> database.reads().sql(sql).params(where.values()).query(mapper).list());
   }
 
   private void write(Write write) {
-    JournalFailures.join(database.writer().submit(write));
+    StoreFailures.join(database.writer().submit(write));
   }
 
   /** The values of the {@link #STATUS} columns, followed by others. */

@@ -35,7 +35,7 @@ record SqlJobLogs(Database database, JobTables tables) implements JobLogs {
   @Override
   public Optional<LogPiece> read(AttemptId attempt, long after) {
     List<LogPiece> pieces =
-        JournalFailures.read(
+        StoreFailures.read(
             () ->
                 database
                     .reads()

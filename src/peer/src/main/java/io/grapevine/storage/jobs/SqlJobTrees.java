@@ -45,7 +45,7 @@ final class SqlJobTrees implements JobTrees {
   }
 
   <T> List<T> query(String name, RowMapper<T> mapper, Object... values) {
-    return JournalFailures.read(database.reads().sql(sql(name)).params(values).query(mapper)::list);
+    return StoreFailures.read(database.reads().sql(sql(name)).params(values).query(mapper)::list);
   }
 
   @Override
@@ -72,7 +72,7 @@ final class SqlJobTrees implements JobTrees {
         query("ended_by_sequence", this::ended, Columns.id(parent), sequence, sequence + PAGE);
     List<JobId> failed = page.stream().filter(it -> it.failure() != null).map(Ended::job).toList();
     Map<JobId, Job> jobs =
-        failed.isEmpty() ? Map.of() : JournalFailures.read(() -> tables.findAll(failed));
+        failed.isEmpty() ? Map.of() : StoreFailures.read(() -> tables.findAll(failed));
     return page.stream()
         .map(
             it ->
@@ -114,7 +114,7 @@ final class SqlJobTrees implements JobTrees {
 
   /** A result that has to be there. If it is not, it counts as damaged. */
   Content resultOf(JobId job) {
-    return JournalFailures.read(() -> tables.result(job))
+    return StoreFailures.read(() -> tables.result(job))
         .orElseGet(() -> database.contents().lost(Digest.of(Columns.id(job))));
   }
 

@@ -2,11 +2,11 @@ package io.grapevine.storage.jobs;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
-import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.Submission;
-import io.grapevine.job.Allowance;
 import io.grapevine.job.BackoffPolicy;
+import io.grapevine.job.StartBudget;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.WorkRole;
 import io.grapevine.libp2p.peer.PeerId;
@@ -63,7 +63,7 @@ final class SqlQueues implements Queues {
    */
   record Rules(
       WorkType type,
-      Allowance allowance,
+      StartBudget startBudget,
       @Nullable Rate rate,
       Duration growsIn,
       Defaults defaults) {}
@@ -84,7 +84,7 @@ final class SqlQueues implements Queues {
     long now = Columns.nanos(clock.instant());
     var query = database.reads().sql(sql.get("select_rules")).params(now, now);
     Map<WorkType, Rules> all =
-        JournalFailures.read(query.query((row, _) -> rules(row, now))::list).stream()
+        StoreFailures.read(query.query((row, _) -> rules(row, now))::list).stream()
             .collect(Collectors.toMap(Rules::type, rules -> rules));
     latest = all;
     return all;
@@ -95,7 +95,7 @@ final class SqlQueues implements Queues {
     Collection<Rules> all = look().values();
     Set<WorkType> paused = new HashSet<>();
     for (Rules rules : all) {
-      boolean isPaused = rules.allowance().isPaused();
+      boolean isPaused = rules.startBudget().isPaused();
       if (isPaused) {
         paused.add(rules.type());
       }
@@ -113,11 +113,11 @@ final class SqlQueues implements Queues {
     Duration resumedAgo = row.wasNull() || isPaused ? null : Duration.ofNanos(now - changedAt);
     int jobs = row.getInt("rate_jobs");
     Rate rate = row.wasNull() ? null : new Rate(jobs, Duration.ofNanos(row.getLong("rate_per")));
-    int maxStarts = rate == null ? Allowance.UNLIMITED : jobs;
+    int maxStarts = rate == null ? StartBudget.UNLIMITED : jobs;
     long used = row.getLong("used");
     return new Rules(
         new WorkType(row.getString("type")),
-        new Allowance(
+        new StartBudget(
             isPaused,
             resumedAgo,
             (int) Math.max(0, maxStarts - used),
@@ -191,7 +191,8 @@ final class SqlQueues implements Queues {
             .query(
                 sql.get("select_rules_of_type"), (row, _) -> rules(row, now), now, now, type.name())
             .getFirst();
-    int starts = rules.allowance().isPaused() ? 0 : Math.min(wanted, rules.allowance().starts());
+    int starts =
+        rules.startBudget().isPaused() ? 0 : Math.min(wanted, rules.startBudget().starts());
     if (starts > 0 && rules.rate() != null) {
       long period = rules.rate().per().toNanos();
       long bucket = period / BUCKETS;
@@ -202,10 +203,10 @@ final class SqlQueues implements Queues {
     return starts;
   }
 
-  /** See {@link JobJournal#startLive}. */
+  /** See {@link JobStore#startLive}. */
   Optional<Submission> startLive(WorkType type) {
     Rules rules = latest.get(type);
-    if (rules != null && rules.allowance().isPaused()) {
+    if (rules != null && rules.startBudget().isPaused()) {
       return Optional.of(
           new Submission.NotAccepting(
               "The queue of %s is paused, and a live job cannot wait. Retry later.".formatted(type),
@@ -213,7 +214,7 @@ final class SqlQueues implements Queues {
     }
     if (rules == null
         || rules.rate() == null
-        || JournalFailures.await(
+        || StoreFailures.await(
             database.writer().call(batch -> tryStart(batch, type)), WRITE_LIMIT)) {
       return Optional.empty();
     }
@@ -227,7 +228,7 @@ final class SqlQueues implements Queues {
   @Override
   public Map<WorkType, State> all() {
     Map<WorkType, State> all =
-        new HashMap<>(JournalFailures.read(() -> counts.byType(clock.instant())));
+        new HashMap<>(StoreFailures.read(() -> counts.byType(clock.instant())));
     for (Rules rules : look().values()) {
       State jobs = all.getOrDefault(rules.type(), State.EMPTY);
       all.put(
@@ -238,9 +239,9 @@ final class SqlQueues implements Queues {
               jobs.scheduled(),
               jobs.running(),
               jobs.dead(),
-              rules.allowance().isPaused(),
+              rules.startBudget().isPaused(),
               rules.rate(),
-              rules.allowance().reward(),
+              rules.startBudget().reward(),
               rules.defaults()));
     }
     all.values().removeIf(State.EMPTY::equals);
@@ -280,7 +281,7 @@ final class SqlQueues implements Queues {
             .reads()
             .sql(sql.get(by == WorkRole.WORKER ? "rewards_by_worker" : "rewards_by_requester"))
             .query((row, _) -> Map.entry(Columns.peer(row.getString(1)), row.getLong(2)));
-    return JournalFailures.read(query::list).stream()
+    return StoreFailures.read(query::list).stream()
         .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
   }
 
@@ -292,7 +293,7 @@ final class SqlQueues implements Queues {
           long now = Columns.nanos(clock.instant());
           batch.add(sql.get("close_bucket"), now, type.name(), now);
         };
-    JournalFailures.await(database.writer().submit(write), WRITE_LIMIT);
+    StoreFailures.await(database.writer().submit(write), WRITE_LIMIT);
     changed.run();
     look();
   }

@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNullElse;
 import io.grapevine.coordination.Cron;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.ScheduleStore;
-import io.grapevine.coordination.journal.EventCodec;
+import io.grapevine.coordination.store.EventCodec;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -134,7 +134,7 @@ final class SqlScheduleStore implements ScheduleStore {
     long planned = Columns.nanos(schedule.plannedAt());
     JobEvent.Submitted job = turn.job();
     Schedule.Skips skips = turn.skips();
-    SqlJobJournal.Condition isOurTurn =
+    SqlJobStore.Condition isOurTurn =
         batch -> {
           if (batch.execute(sql.get("advance"), next, now, name, client, tick, planned) == 0) {
             return false;
@@ -145,7 +145,7 @@ final class SqlScheduleStore implements ScheduleStore {
           return job == null || recordJob(batch, schedule, job.job());
         };
     return job == null
-        ? JournalFailures.await(database.writer().call(isOurTurn::holds), WRITE_LIMIT)
+        ? StoreFailures.await(database.writer().call(isOurTurn::holds), WRITE_LIMIT)
         : enqueueIf(job, isOurTurn);
   }
 
@@ -154,8 +154,8 @@ final class SqlScheduleStore implements ScheduleStore {
     return enqueueIf(job, batch -> recordJob(batch, schedule, job.job()));
   }
 
-  private boolean enqueueIf(JobEvent.Submitted job, SqlJobJournal.Condition condition) {
-    return JournalFailures.await(storage.jobs().enqueueIf(job, null, condition), WRITE_LIMIT)
+  private boolean enqueueIf(JobEvent.Submitted job, SqlJobStore.Condition condition) {
+    return StoreFailures.await(storage.jobs().enqueueIf(job, null, condition), WRITE_LIMIT)
         .isPresent();
   }
 
@@ -171,11 +171,11 @@ final class SqlScheduleStore implements ScheduleStore {
    * SQLite's WAL.
    */
   private void write(Write write) {
-    JournalFailures.await(database.writer().submitErasure(write, 0), WRITE_LIMIT);
+    StoreFailures.await(database.writer().submitErasure(write, 0), WRITE_LIMIT);
   }
 
   private <T> List<T> select(String statement, RowMapper<T> mapper, Object... values) {
-    return JournalFailures.read(
+    return StoreFailures.read(
         () -> database.reads().sql(sql.get(statement)).params(values).query(mapper).list());
   }
 

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * reveal little more.
  *
  * <p>Each method waits for the store, and throws a {@link
- * io.grapevine.coordination.JournalException} if that does not work.
+ * io.grapevine.coordination.StoreAccessException} if that does not work.
  */
 public final class StoreNetwork {
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
@@ -43,8 +43,8 @@ public final class StoreNetwork {
   }
 
   /**
-   * Stores the addresses of a peer that has opened its journal, and returns those of the other
-   * living peers. Of two peers that start together, at least one sees the other.
+   * Stores the addresses of a peer that has opened its store, and returns those of the other living
+   * peers. Of two peers that start together, at least one sees the other.
    */
   public Map<PeerId, List<Multiaddr>> meet(PeerId self, List<Multiaddr> addresses) {
     String own = addresses.stream().map(Multiaddr::toString).collect(Collectors.joining(" "));
@@ -52,7 +52,7 @@ public final class StoreNetwork {
     String sql =
         "SELECT peer, addresses FROM owners WHERE peer <> ? AND addresses <> '' AND lease_until > "
             + database.dialect().nowMillis();
-    return JournalFailures.read(
+    return StoreFailures.read(
         () ->
             database
                 .reads()
@@ -104,7 +104,7 @@ public final class StoreNetwork {
     String sql =
         "SELECT %s FROM owners WHERE %<s <> '' AND lease_until > %s"
             .formatted(column, database.dialect().nowMillis());
-    return JournalFailures.read(
+    return StoreFailures.read(
             () ->
                 database
                     .reads()
@@ -137,7 +137,7 @@ public final class StoreNetwork {
    */
   public boolean replace(String name, String expected, String value) {
     String sql = "UPDATE store_facts SET value = ? WHERE name = ? AND value IN (?, ?)";
-    return JournalFailures.join(
+    return StoreFailures.join(
             database.writer().call(batch -> batch.execute(sql, value, name, expected, value)))
         > 0;
   }
@@ -155,7 +155,7 @@ public final class StoreNetwork {
 
   /** Reads a fact that all peers on this store share. */
   public Optional<String> get(String name) {
-    return JournalFailures.read(
+    return StoreFailures.read(
         () ->
             database
                 .reads()
@@ -166,6 +166,6 @@ public final class StoreNetwork {
   }
 
   private void write(String sql, Object... values) {
-    JournalFailures.await(database.writer().submit(batch -> batch.add(sql, values)), WRITE_LIMIT);
+    StoreFailures.await(database.writer().submit(batch -> batch.add(sql, values)), WRITE_LIMIT);
   }
 }

@@ -12,8 +12,7 @@ public final class TestSupport {
     String sql =
         "UPDATE jobs SET wake_at = ?, due_at = ? WHERE waits_for IN ('PREDECESSOR', 'TIME') AND"
             + " wake_at > ?";
-    JournalFailures.join(
-        storage.database().writer().submit(batch -> batch.add(sql, now, now, now)));
+    StoreFailures.join(storage.database().writer().submit(batch -> batch.add(sql, now, now, now)));
     storage.wake();
   }
 }

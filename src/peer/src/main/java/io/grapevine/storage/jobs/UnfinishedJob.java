@@ -1,6 +1,6 @@
 package io.grapevine.storage.jobs;
 
-import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.JobStore;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -111,7 +111,7 @@ final class UnfinishedJob {
    */
   synchronized CompletableFuture<Void> add(JobEvent event, @Nullable Content result) {
     ahead = ahead.apply(event);
-    if (!JobJournal.isKept(event, entries)) {
+    if (!JobStore.isKept(event, entries)) {
       durable = durable.apply(event);
       return pending.isEmpty() ? CompletableFuture.completedFuture(null) : add(null, null, null);
     }

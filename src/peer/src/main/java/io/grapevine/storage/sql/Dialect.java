@@ -1,6 +1,6 @@
 package io.grapevine.storage.sql;
 
-import io.grapevine.coordination.StoreTrouble;
+import io.grapevine.coordination.StoreFault;
 import io.grapevine.job.JobId;
 import java.sql.SQLException;
 import java.util.Collection;
@@ -16,13 +16,13 @@ public enum Dialect {
   /** One file that belongs to this process. */
   SQLITE {
     @Override
-    Trouble trouble(SQLException failure) {
+    FailureKind classify(SQLException failure) {
       return switch (SQLiteErrorCode.getErrorCode(failure.getErrorCode() & PRIMARY_CODE)) {
-        case SQLITE_FULL -> Trouble.FULL;
-        case SQLITE_BUSY, SQLITE_LOCKED -> Trouble.PASSING;
+        case SQLITE_FULL -> FailureKind.FULL;
+        case SQLITE_BUSY, SQLITE_LOCKED -> FailureKind.TRANSIENT;
         case SQLITE_IOERR, SQLITE_CANTOPEN, SQLITE_READONLY, SQLITE_CORRUPT, SQLITE_NOTADB ->
-            Trouble.AWAY;
-        default -> Trouble.REFUSED;
+            FailureKind.UNAVAILABLE;
+        default -> FailureKind.REFUSED;
       };
     }
   },
@@ -30,23 +30,23 @@ public enum Dialect {
   /** A server that several peers may share. */
   POSTGRESQL {
     @Override
-    Trouble trouble(SQLException failure) {
+    FailureKind classify(SQLException failure) {
       String state = String.valueOf(failure.getSQLState());
       if (state.equals("53100")) {
-        return Trouble.FULL;
+        return FailureKind.FULL;
       }
       if (state.equals("55P03") && Postgres.isAboutRow(failure)) {
-        return Trouble.ROW_LOCKED;
+        return FailureKind.ROW_LOCKED;
       }
       if (state.startsWith("40") || state.equals("55P03")) {
-        return Trouble.PASSING;
+        return FailureKind.TRANSIENT;
       }
       // These SQLSTATEs mean: connection error, failed authorization, unknown database, lack of
       // resources, shutdown by an operator, system error, read-only transaction, and a session that
       // was ended because this process stood still within a transaction.
       return state.matches("(08|28|3D|53|57P|58).*|25006|" + IDLE_SESSION)
-          ? Trouble.AWAY
-          : Trouble.REFUSED;
+          ? FailureKind.UNAVAILABLE
+          : FailureKind.REFUSED;
     }
   };
 
@@ -57,28 +57,28 @@ public enum Dialect {
   static final String IDLE_SESSION = "25P03";
 
   /** What a failure means for the write. */
-  enum Trouble {
+  enum FailureKind {
     /** There is no room left. */
     FULL,
     /** Another try may succeed at once. */
-    PASSING,
+    TRANSIENT,
     /** Another transaction has locked a row for long. Writes of other rows can succeed. */
     ROW_LOCKED,
 
     /** The database is unreachable or broken; another connection may help. */
-    AWAY,
+    UNAVAILABLE,
     /** The database does not accept the statement. */
     REFUSED
   }
 
-  abstract Trouble trouble(SQLException failure);
+  abstract FailureKind classify(SQLException failure);
 
   /** What clients are told of a failure. */
-  StoreTrouble forClients(SQLException failure) {
-    return switch (trouble(failure)) {
-      case FULL -> StoreTrouble.FULL;
-      case AWAY -> this == SQLITE ? StoreTrouble.FAILING : StoreTrouble.UNAVAILABLE;
-      case PASSING, ROW_LOCKED, REFUSED -> StoreTrouble.UNAVAILABLE;
+  StoreFault forClients(SQLException failure) {
+    return switch (classify(failure)) {
+      case FULL -> StoreFault.FULL;
+      case UNAVAILABLE -> this == SQLITE ? StoreFault.FAILING : StoreFault.UNAVAILABLE;
+      case TRANSIENT, ROW_LOCKED, REFUSED -> StoreFault.UNAVAILABLE;
     };
   }
 
@@ -90,11 +90,11 @@ public enum Dialect {
   String describe(String database, SQLException failure) {
     String reason = StoreException.reason(failure);
     boolean isFile = this == SQLITE;
-    return switch (trouble(failure)) {
+    return switch (classify(failure)) {
       case FULL ->
           "the store %s is full: %s Free some space on %s disk."
               .formatted(database, reason, isFile ? "its" : "the server's");
-      case AWAY ->
+      case UNAVAILABLE ->
           "the store %s cannot be reached or cannot work: %s %s"
               .formatted(
                   database,
@@ -103,7 +103,7 @@ public enum Dialect {
                       ? "Check its disk, and whether this process may write there."
                       : "Check that the server runs, answers and can be reached from here, and its"
                           + " log.");
-      case PASSING, ROW_LOCKED ->
+      case TRANSIENT, ROW_LOCKED ->
           "the store %s is locked by another process: %s".formatted(database, reason);
       case REFUSED -> "the store %s refused a write: %s".formatted(database, reason);
     };

@@ -2,9 +2,9 @@ package io.grapevine.storage.sql;
 
 import static java.util.Objects.requireNonNull;
 
-import io.grapevine.coordination.JobJournal.Health;
-import io.grapevine.coordination.StoreTrouble;
-import io.grapevine.storage.sql.Dialect.Trouble;
+import io.grapevine.coordination.JobStore.Health;
+import io.grapevine.coordination.StoreFault;
+import io.grapevine.storage.sql.Dialect.FailureKind;
 import io.grapevine.storage.sql.WriteQueue.Waiting;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -187,7 +187,7 @@ public final class GroupWriter implements AutoCloseable {
 
   /** Whether a write has been waiting or running for five seconds. */
   public boolean isBehind() {
-    return queue.lag().compareTo(SLOW_COMMIT) >= 0 || health().trouble() == StoreTrouble.SLOW;
+    return queue.lag().compareTo(SLOW_COMMIT) >= 0 || health().fault() == StoreFault.SLOW;
   }
 
   /** Submits a write that starts new work. It may fill only part of the queue. */
@@ -203,9 +203,7 @@ public final class GroupWriter implements AutoCloseable {
           queue.isClosed()
               ? new StoreException("the store is closed")
               : new StoreException(
-                  StoreTrouble.SLOW,
-                  "the store cannot keep up: too many writes wait for it",
-                  null));
+                  StoreFault.SLOW, "the store cannot keep up: too many writes wait for it", null));
     }
     return done;
   }
@@ -264,7 +262,7 @@ public final class GroupWriter implements AutoCloseable {
     return waited.compareTo(SLOW_COMMIT) < 0 || !health.get().works()
         ? health.get()
         : new Health(
-            StoreTrouble.SLOW,
+            StoreFault.SLOW,
             ("the store %s has not finished a write for %s seconds. Check its disk, and its server"
                     + " if it has one.")
                 .formatted(database, waited.toSeconds()));
@@ -339,18 +337,20 @@ public final class GroupWriter implements AutoCloseable {
         return;
       } catch (SQLException broken) {
         rollBack();
-        Trouble kind = dialect.trouble(broken);
-        if (kind == Trouble.AWAY) {
+        FailureKind kind = dialect.classify(broken);
+        if (kind == FailureKind.UNAVAILABLE) {
           disconnect();
         }
-        if (kind == Trouble.ROW_LOCKED) {
+        if (kind == FailureKind.ROW_LOCKED) {
           impatientUntil = System.nanoTime() + IMPATIENCE.toNanos();
         }
-        boolean mayPass = kind == Trouble.AWAY || kind == Trouble.PASSING;
+        boolean isTransient = kind == FailureKind.UNAVAILABLE || kind == FailureKind.TRANSIENT;
         // If this process stood still, as at a cold start, the database has used up no patience.
         boolean stoodStill =
             pause == FIRST_PAUSE_MILLIS && Dialect.IDLE_SESSION.equals(broken.getSQLState());
-        if (!mayPass || (System.nanoTime() - end >= 0 && !stoodStill) || !health.get().works()) {
+        if (!isTransient
+            || (System.nanoTime() - end >= 0 && !stoodStill)
+            || !health.get().works()) {
           throw broken;
         }
         TimeUnit.MILLISECONDS.sleep(pause);
@@ -413,9 +413,9 @@ public final class GroupWriter implements AutoCloseable {
 
   private boolean isOfSingleWrite(Exception failure) {
     return !(failure instanceof SQLException refused)
-        || dialect.trouble(refused) == Trouble.REFUSED
-        || dialect.trouble(refused) == Trouble.ROW_LOCKED
-        || dialect.trouble(refused) == Trouble.FULL;
+        || dialect.classify(refused) == FailureKind.REFUSED
+        || dialect.classify(refused) == FailureKind.ROW_LOCKED
+        || dialect.classify(refused) == FailureKind.FULL;
   }
 
   private void fail(List<Waiting> group, Exception failure) {
@@ -431,8 +431,8 @@ public final class GroupWriter implements AutoCloseable {
       return failure instanceof RuntimeException own ? own : new IllegalStateException(failure);
     }
     String sentence = dialect.describe(database, broken);
-    if (dialect.trouble(broken) != Trouble.REFUSED
-        && dialect.trouble(broken) != Trouble.ROW_LOCKED) {
+    if (dialect.classify(broken) != FailureKind.REFUSED
+        && dialect.classify(broken) != FailureKind.ROW_LOCKED) {
       health.set(new Health(dialect.forClients(broken), sentence));
       String line = log.failed(size, sentence, System.nanoTime());
       if (line != null) {

@@ -1,6 +1,6 @@
 package io.grapevine.storage.sql;
 
-import io.grapevine.coordination.StoreTrouble;
+import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
@@ -133,9 +133,7 @@ public final class LargeContents {
                                 "UPDATE large_contents SET kept_until = -1 WHERE id = ?",
                                 (Object) id));
             throw new StoreException(
-                failed instanceof Spool.FullException
-                    ? StoreTrouble.FULL
-                    : StoreTrouble.UNAVAILABLE,
+                failed instanceof Spool.FullException ? StoreFault.FULL : StoreFault.UNAVAILABLE,
                 "a content cannot be stored: " + failed.getMessage(),
                 failed);
           }
@@ -146,7 +144,7 @@ public final class LargeContents {
   private Bytes copy(byte[] id, Bytes bytes, Digest digest, BooleanSupplier isWanted)
       throws IOException {
     if (!bytes.isLarge()) {
-      // Copy a small slice to the heap, because the journal's cache outlives the spool file.
+      // Copy a small slice to the heap, because the store's cache outlives the spool file.
       return Bytes.wrap(bytes.stream().readAllBytes());
     }
     Parts parts = new Parts(this, hex(id), bytes.size(), digest);

@@ -1,6 +1,6 @@
 package io.grapevine.storage.sql;
 
-import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.loop.PeriodicTask;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -54,7 +54,7 @@ final class ServerClock implements InstantSource, AutoCloseable {
         offset = Math.clamp(offset, time - answeredAt, time - askedAt);
       }
     } catch (SQLException unreachable) {
-      throw new JournalException("the clock of the store cannot be read", unreachable);
+      throw new StoreAccessException("the clock of the store cannot be read", unreachable);
     }
   }
 

@@ -1,6 +1,6 @@
 package io.grapevine.storage.sql;
 
-import io.grapevine.coordination.StoreTrouble;
+import io.grapevine.coordination.StoreFault;
 import java.net.UnknownHostException;
 import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
@@ -9,24 +9,24 @@ import org.jspecify.annotations.Nullable;
 public final class StoreException extends RuntimeException {
   private static final int MAX_REASON = 300;
 
-  private final StoreTrouble trouble;
+  private final StoreFault fault;
 
-  public StoreException(StoreTrouble trouble, String message, @Nullable Throwable cause) {
+  public StoreException(StoreFault fault, String message, @Nullable Throwable cause) {
     super(message, cause);
-    this.trouble = trouble;
+    this.fault = fault;
   }
 
   public StoreException(String message, Throwable cause) {
-    this(StoreTrouble.UNAVAILABLE, message, cause);
+    this(StoreFault.UNAVAILABLE, message, cause);
   }
 
   public StoreException(String message) {
-    this(StoreTrouble.UNAVAILABLE, message, null);
+    this(StoreFault.UNAVAILABLE, message, null);
   }
 
   /** What clients are told. */
-  public StoreTrouble trouble() {
-    return trouble;
+  public StoreFault fault() {
+    return fault;
   }
 
   /**
@@ -50,7 +50,7 @@ public final class StoreException extends RuntimeException {
   }
 
   /** Whether the server is out of reach, starting or busy, so that waiting may help. */
-  public boolean mayPass() {
+  public boolean isTransient() {
     return hasState("0800[136]|57P0[123]|53300|55P03|40...");
   }
 

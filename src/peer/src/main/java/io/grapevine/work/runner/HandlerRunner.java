@@ -7,7 +7,7 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.message.Variant;
+import io.grapevine.job.message.Subtype;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.work.ReadinessReporter;
@@ -183,13 +183,13 @@ public final class HandlerRunner implements JobRunner {
   }
 
   @Override
-  public List<Variant> variants() {
+  public List<Subtype> subtypes() {
     return offDuty().isPresent()
         ? List.of()
         : concurrency.keySet().stream()
             .flatMap(type -> catalog.handler(type, ReadinessReporter.class).stream())
-            .flatMap(handler -> handler.variants().stream())
-            .limit(Variant.MAX_COUNT)
+            .flatMap(handler -> handler.subtypes().stream())
+            .limit(Subtype.MAX_COUNT)
             .toList();
   }
 

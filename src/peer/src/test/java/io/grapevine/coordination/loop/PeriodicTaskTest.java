@@ -3,7 +3,7 @@ package io.grapevine.coordination.loop;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.StoreAccessException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -50,7 +50,7 @@ class PeriodicTaskTest {
     Runnable work =
         () -> {
           passes.incrementAndGet();
-          throw new JournalException("away");
+          throw new StoreAccessException("away");
         };
     try (PeriodicTask task = PeriodicTask.every(Duration.ofMillis(1), "patient", work)) {
       task.start();

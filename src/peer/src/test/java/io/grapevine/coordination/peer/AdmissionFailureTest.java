@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.Submission;
-import io.grapevine.coordination.peer.HeldJournal.Admissions;
+import io.grapevine.coordination.peer.HeldStore.Admissions;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.scheduler.SchedulerEffect;
@@ -15,12 +15,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A journal that fails to keep jobs. One job may have a worker at a time. */
+/** A store that fails to keep jobs. One job may have a worker at a time. */
 @Tag("slow")
 class AdmissionFailureTest {
-  private final HeldJournal journal = new HeldJournal();
+  private final HeldStore store = new HeldStore();
   private final PeerFixture bench =
-      new PeerFixture(PeerFixture.bounds(1, Duration.ZERO), setup -> setup.journal(journal));
+      new PeerFixture(PeerFixture.bounds(1, Duration.ZERO), setup -> setup.store(store));
 
   @AfterEach
   void stop() {
@@ -29,23 +29,23 @@ class AdmissionFailureTest {
 
   @Test
   void jobThatCannotBeStoredIsRefusedAndLeavesNoTrace() {
-    journal.admitting(Admissions.FAIL);
+    store.admitting(Admissions.FAIL);
     for (int i = 0; i < 3; i++) {
       assertThat(bench.peer.submit(request("x")))
           .isInstanceOfSatisfying(
               Submission.StorageUnavailable.class,
               answer -> assertThat(answer.retryAfter()).isPositive());
     }
-    journal.admitting(Admissions.KEEP);
+    store.admitting(Admissions.KEEP);
     assertThat(bench.peer.submit(request("x"))).isInstanceOf(Submission.Accepted.class);
   }
 
   @Test
   void repeatedRequestMakesOneJobAfterAFailure() {
-    journal.admitting(Admissions.FAIL);
+    store.admitting(Admissions.FAIL);
     assertThat(bench.peer.submit(request("x", "key")))
         .isInstanceOf(Submission.StorageUnavailable.class);
-    journal.admitting(Admissions.KEEP);
+    store.admitting(Admissions.KEEP);
     Submission taken = bench.peer.submit(request("x", "key"));
     assertThat(taken).isInstanceOf(Submission.Accepted.class);
     assertThat(bench.peer.submit(request("x", "key"))).isInstanceOf(Submission.Repeated.class);
@@ -54,16 +54,16 @@ class AdmissionFailureTest {
     assertThat(bench.network.all())
         .filteredOn(SchedulerEffect.Dial.class::isInstance)
         .containsExactly(dial);
-    assertThat(journal.unfinished(_ -> true)).hasSize(1);
+    assertThat(store.unfinished(_ -> true)).hasSize(1);
   }
 
   @Test
   void storedJobContinuesThoughItsSubmissionSeemedToFail() {
-    journal.admitting(Admissions.FAIL_THOUGH_KEPT);
+    store.admitting(Admissions.FAIL_THOUGH_KEPT);
     assertThat(bench.peer.submit(request("x", "key")))
         .isInstanceOf(Submission.StorageUnavailable.class);
-    journal.admitting(Admissions.KEEP);
-    journal.showLanes();
+    store.admitting(Admissions.KEEP);
+    store.showLanes();
     bench.bidFrom(peer(1));
     JobId job = bench.network.sent(SchedulerEffect.SendPayload.class).attempt().job();
     assertThat(bench.peer.submit(request("x", "key")))

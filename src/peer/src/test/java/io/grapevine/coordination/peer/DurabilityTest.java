@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.JobJournal.Health;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.JournalException;
-import io.grapevine.coordination.StoreTrouble;
+import io.grapevine.coordination.JobStore.Health;
+import io.grapevine.coordination.StoreAccessException;
+import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** What waits for the journal, and what does not. */
+/** What waits for the store, and what does not. */
 @Tag("slow")
 @Execution(ExecutionMode.CONCURRENT)
 class DurabilityTest {
@@ -44,13 +44,13 @@ class DurabilityTest {
   private static final Content RESULT = content("result");
   private static final Duration SHORT_DIAL_TIMEOUT = Duration.ofMillis(50);
 
-  private final HeldJournal journal = new HeldJournal();
+  private final HeldStore store = new HeldStore();
   private final PeerFixture bench =
-      new PeerFixture(PeerFixture.bounds(1_000, Duration.ZERO), s -> s.journal(journal));
+      new PeerFixture(PeerFixture.bounds(1_000, Duration.ZERO), s -> s.store(store));
 
   @AfterEach
   void stop() {
-    journal.release();
+    store.release();
     bench.close();
   }
 
@@ -58,17 +58,17 @@ class DurabilityTest {
   void jobIsOfferedOnlyWhenItIsDurable() throws Exception {
     Future<Submission> answer = submitInVain(request("hello"));
     assertThat(bench.network.all()).noneMatch(Offer.class::isInstance);
-    journal.admitting(HeldJournal.Admissions.KEEP);
+    store.admitting(HeldStore.Admissions.KEEP);
     Job job = ((Submission.Accepted) answer.get(5, TimeUnit.SECONDS)).job();
     bench.awardTo(peer(1), job);
-    assertThat(bench.peer.journal().history(job.id()))
+    assertThat(bench.peer.store().history(job.id()))
         .hasExactlyElementsOfTypes(JobEvent.Submitted.class, JobEvent.Awarded.class);
   }
 
   @Test
   void workerHearsNothingOfAJobThatCannotBeStored() throws Exception {
     Future<Submission> answer = submitToAFreeSlot(request("second"));
-    journal.admitting(HeldJournal.Admissions.FAIL);
+    store.admitting(HeldStore.Admissions.FAIL);
     assertThat(answer.get(5, TimeUnit.SECONDS)).isInstanceOf(Submission.StorageUnavailable.class);
     await().atMost(LIMIT).until(() -> bench.peer.snapshot().activeJobs() == 0);
     assertAwardsSent(1);
@@ -79,12 +79,12 @@ class DurabilityTest {
     var _ = submitToAFreeSlot(request("second", "key"));
     assertThat(bench.peer.snapshot().activeJobs()).isOne();
     assertAwardsSent(1);
-    journal.admitting(HeldJournal.Admissions.KEEP);
+    store.admitting(HeldStore.Admissions.KEEP);
     bench.network.sent(
         SchedulerEffect.SendPayload.class, it -> it.payload().equals(content("second")));
   }
 
-  /** Submits a job while a worker holds a slot and the journal does not answer. */
+  /** Submits a job while a worker holds a slot and the store does not answer. */
   private Future<Submission> submitToAFreeSlot(JobRequest request) {
     SchedulerEffect.Dial first = bench.awardTo(peer(1), bench.submit("first"));
     bench.tell(new AttemptEvent.AwardConfirmed(first.attempt()));
@@ -95,10 +95,10 @@ class DurabilityTest {
   }
 
   private Future<Submission> submitInVain(JobRequest request) {
-    journal.admitting(HeldJournal.Admissions.WAIT);
+    store.admitting(HeldStore.Admissions.WAIT);
     CompletableFuture<Submission> answer = new CompletableFuture<>();
     Thread.ofVirtual().start(() -> answer.complete(bench.peer.submit(request)));
-    await().atMost(LIMIT).until(journal::hasWaitingAdmissions);
+    await().atMost(LIMIT).until(store::hasWaitingAdmissions);
     // The loop answers this after all effects of the submission.
     var _ = bench.peer.usesSpoolFor(CoordinationSamples.job(99));
     assertThat(answer).isNotDone();
@@ -108,11 +108,11 @@ class DurabilityTest {
   @Test
   void awardAndPayloadAreSentWhenTheAwardIsDurableAndBeforeTheWorkerConfirms() {
     Job job = jobWithAHeldAward();
-    journal.release();
+    store.release();
     SchedulerEffect.Dial dial = bench.dialled(peer(1), job);
     assertThat(bench.network.sent(SchedulerEffect.SendPayload.class).attempt())
         .isEqualTo(dial.attempt());
-    assertThat(bench.peer.journal().find(job.id()).orElseThrow().status())
+    assertThat(bench.peer.store().find(job.id()).orElseThrow().status())
         .isEqualTo(JobStatus.DIALING);
     bench.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));
     bench.deliver(dial, RESULT);
@@ -131,38 +131,38 @@ class DurabilityTest {
 
   @Test
   void cancellationThatTheDiskHasHeldUpNamesItAlsoIfItWorksAgain() {
-    journal.holding(JobEvent.Concluded.class);
+    store.holding(JobEvent.Concluded.class);
     Job job = bench.submit("hello");
     bench.awardTo(peer(1), job);
-    journal.feel(new Health(StoreTrouble.FULL, "full"));
+    store.feel(new Health(StoreFault.FULL, "full"));
     var answer =
         CompletableFuture.runAsync(
             () -> bench.peer.cancel(job.id(), ""), Thread::startVirtualThread);
-    journal.awaitHeld(JobEvent.Concluded.class);
+    store.awaitHeld(JobEvent.Concluded.class);
 
-    journal.feel(Health.FINE);
+    store.feel(Health.FINE);
 
     assertThatThrownBy(answer::join)
         .cause()
         .isInstanceOfSatisfying(
-            JournalException.class, it -> assertThat(it.trouble()).isEqualTo(StoreTrouble.FULL));
+            StoreAccessException.class, it -> assertThat(it.fault()).isEqualTo(StoreFault.FULL));
   }
 
   @Test
   void awardThatCannotBeStoredIsNotSent() {
     jobWithAHeldAward();
-    journal.feel(new Health(StoreTrouble.FULL, "full"));
-    journal.fail();
+    store.feel(new Health(StoreFault.FULL, "full"));
+    store.fail();
     bench.network.sent(SchedulerEffect.Detach.class);
     assertAwardsSent(0);
   }
 
   @Test
-  void slowJournalIsNotTheFaultOfTheWorker() throws Exception {
-    HeldJournal still = new HeldJournal().holding(JobEvent.Awarded.class);
+  void slowStoreIsNotTheFaultOfTheWorker() throws Exception {
+    HeldStore still = new HeldStore().holding(JobEvent.Awarded.class);
     try (PeerFixture hasty =
         new PeerFixture(
-            PeerFixture.withDialTimeout(SHORT_DIAL_TIMEOUT), setup -> setup.journal(still))) {
+            PeerFixture.withDialTimeout(SHORT_DIAL_TIMEOUT), setup -> setup.store(still))) {
       Job job = hasty.submit("hello");
       hasty.network.onSend(
           sent -> {
@@ -191,19 +191,19 @@ class DurabilityTest {
     Queue<JobEvent> heard = new ConcurrentLinkedQueue<>();
     bench.peer.watch(job.id(), heard::add);
     SchedulerEffect.Dial dial = bench.awardTo(peer(1), job);
-    journal.holding(JobEvent.Concluded.class);
+    store.holding(JobEvent.Concluded.class);
     bench.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));
     bench.deliver(dial, RESULT);
-    journal.awaitHeld(JobEvent.Concluded.class);
+    store.awaitHeld(JobEvent.Concluded.class);
     Job other = bench.submit("other");
     bench.dialled(peer(1), other);
     assertThat(bench.network.all())
         .noneMatch(
             sent -> sent instanceof SchedulerEffect.AcknowledgeResult || sent instanceof Outcome);
     assertThat(heard).noneMatch(JobEvent.Concluded.class::isInstance);
-    assertThat(bench.peer.journal().find(job.id()).orElseThrow().status())
+    assertThat(bench.peer.store().find(job.id()).orElseThrow().status())
         .isEqualTo(JobStatus.RUNNING);
-    journal.release();
+    store.release();
     assertThat(bench.peer.await(job.id(), LIMIT).orElseThrow().status())
         .isEqualTo(JobStatus.SUCCEEDED);
     bench.network.sent(SchedulerEffect.AcknowledgeResult.class);
@@ -212,9 +212,9 @@ class DurabilityTest {
 
   @Test
   void newJobsAreRefusedWhileTooManyWritesWait() {
-    HeldJournal slow = new HeldJournal().holding(JobEvent.Concluded.class);
+    HeldStore slow = new HeldStore().holding(JobEvent.Concluded.class);
     try (PeerFixture small =
-        new PeerFixture(PeerFixture.bounds(1_000, 4, Duration.ZERO), s -> s.journal(slow))) {
+        new PeerFixture(PeerFixture.bounds(1_000, 4, Duration.ZERO), s -> s.store(slow))) {
       for (int i = 0; i < 4; i++) {
         small.peer.cancelAll(List.of(small.submit("hello").spec()), "");
       }
@@ -224,14 +224,12 @@ class DurabilityTest {
     }
   }
 
-  /**
-   * The award waits for the journal, and the loop goes on: another job gets as far as its offer.
-   */
+  /** The award waits for the store, and the loop goes on: another job gets as far as its offer. */
   private Job jobWithAHeldAward() {
-    journal.holding(JobEvent.Awarded.class);
+    store.holding(JobEvent.Awarded.class);
     Job job = bench.submit("hello");
     bench.bidFrom(peer(1));
-    journal.awaitHeld(JobEvent.Awarded.class);
+    store.awaitHeld(JobEvent.Awarded.class);
     WorkType other = new WorkType("other");
     bench.submit(new JobRequest(other, content("x"), JobOptions.DEFAULTS, "", null));
     bench.network.sent(Offer.class, offer -> offer.type().equals(other));
@@ -254,9 +252,9 @@ class DurabilityTest {
     var answer =
         CompletableFuture.runAsync(
             () -> bench.peer.cancel(job.id(), ""), Thread::startVirtualThread);
-    journal.awaitHeld(JobEvent.Concluded.class);
+    store.awaitHeld(JobEvent.Concluded.class);
     assertThat(answer).isNotDone();
-    journal.release();
+    store.release();
     answer.join();
   }
 }

@@ -8,9 +8,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.JobJournal;
-import io.grapevine.coordination.JournalException;
-import io.grapevine.coordination.StoreTrouble;
+import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.StoreAccessException;
+import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
@@ -26,7 +26,7 @@ import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.storage.jobs.JobStores;
-import io.grapevine.storage.jobs.SqlJobJournal;
+import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.jobs.StoredJobs;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
@@ -49,7 +49,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Jobs that are taken up from the journal: after a restart, a failure, or from somebody else. */
+/** Jobs that are taken up from the store: after a restart, a failure, or from somebody else. */
 @Tag("slow")
 @Execution(ExecutionMode.CONCURRENT)
 class JobRecoveryTest {
@@ -58,18 +58,18 @@ class JobRecoveryTest {
   private static final JobId JOB = JobId.at(System.currentTimeMillis(), 0, 7);
   private static final AttemptId ATTEMPT = new AttemptId(JOB, 1);
 
-  private final HeldJournal journal = new HeldJournal();
+  private final HeldStore jobStore = new HeldStore();
   private final List<PeerFixture> benches = new ArrayList<>();
 
   @AfterEach
   void stop() {
-    journal.release();
+    jobStore.release();
     benches.forEach(PeerFixture::close);
   }
 
   @Test
   void restartedRequesterDialsTheAwardedWorkerFirst() throws InterruptedException {
-    journal.finding(history(awarded()));
+    jobStore.finding(history(awarded()));
     PeerFixture bench = start();
     SchedulerEffect.Dial dial = bench.network.sent(SchedulerEffect.Dial.class);
     assertThat(dial.attempt()).isEqualTo(ATTEMPT);
@@ -82,14 +82,13 @@ class JobRecoveryTest {
     bench.deliver(dial, RESULT);
     assertThat(bench.peer.await(JOB, LIMIT).orElseThrow().status()).isEqualTo(JobStatus.SUCCEEDED);
     bench.network.sent(SchedulerEffect.AcknowledgeResult.class);
-    assertThat(bench.peer.journal().history(JOB))
-        .hasAtLeastOneElementOfType(JobEvent.Resumed.class);
+    assertThat(bench.peer.store().history(JOB)).hasAtLeastOneElementOfType(JobEvent.Resumed.class);
   }
 
   @Test
   void resultThatWasLostWithARestartIsAskedForAgain() {
     Instant now = Instant.now();
-    journal.finding(
+    jobStore.finding(
         history(
             awarded(),
             new JobEvent.AttemptStarted(JOB, now, ATTEMPT, true),
@@ -99,7 +98,7 @@ class JobRecoveryTest {
 
   @Test
   void restartedRequesterOffersAJobWithoutAWorkerAgain() {
-    journal.finding(history());
+    jobStore.finding(history());
     assertThat(nextAwarded(start())).isEqualTo(JOB);
   }
 
@@ -107,7 +106,8 @@ class JobRecoveryTest {
   void jobWithADamagedPayloadFailsAndSaysWhy() {
     List<JobEvent> history = history();
     JobSpec spec = JobEvent.submission(history).spec();
-    journal.finding(JobEvent.withSpec(history, spec.withPayload(DamagedSource.of(spec.payload()))));
+    jobStore.finding(
+        JobEvent.withSpec(history, spec.withPayload(DamagedSource.of(spec.payload()))));
     PeerFixture bench = start();
     Outcome outcome = bench.network.sent(Outcome.class);
     assertThat(outcome.status()).isEqualTo(JobStatus.FAILED);
@@ -117,7 +117,7 @@ class JobRecoveryTest {
 
   @Test
   void resumedJobCanBeCancelled() throws InterruptedException {
-    journal.finding(history());
+    jobStore.finding(history());
     PeerFixture bench = start();
     bench.network.sent(Offer.class);
     bench.peer.cancel(JOB, "");
@@ -127,8 +127,8 @@ class JobRecoveryTest {
   @Test
   void jobOfADeadRequesterIsTakenOver() {
     PeerFixture bench = start();
-    journal.finding(history());
-    journal.ownership().report(new SchedulerEvent.Recovered(history()));
+    jobStore.finding(history());
+    jobStore.ownership().report(new SchedulerEvent.Recovered(history()));
     assertThat(nextAwarded(bench)).isEqualTo(JOB);
     await()
         .atMost(LIMIT)
@@ -136,7 +136,7 @@ class JobRecoveryTest {
             () ->
                 bench
                     .peer
-                    .journal()
+                    .store()
                     .find(JOB)
                     .orElseThrow()
                     .requester()
@@ -144,25 +144,25 @@ class JobRecoveryTest {
   }
 
   @Test
-  void jobIsSuspendedUntilTheJournalWorksAgain() throws InterruptedException {
+  void jobIsSuspendedUntilTheStoreWorksAgain() throws InterruptedException {
     PeerFixture bench = start();
-    journal.feel(new JobJournal.Health(StoreTrouble.FULL, "the disk is full"));
-    journal.holding(JobEvent.Awarded.class);
+    jobStore.feel(new JobStore.Health(StoreFault.FULL, "the disk is full"));
+    jobStore.holding(JobEvent.Awarded.class);
     Job job = bench.submit("hello");
     bench.bidFrom(peer(1));
-    journal.awaitHeld(JobEvent.Awarded.class);
-    journal.fail();
+    jobStore.awaitHeld(JobEvent.Awarded.class);
+    jobStore.fail();
     bench.network.sent(SchedulerEffect.Detach.class);
     assertThatThrownBy(() -> bench.peer.cancel(job.id(), "it takes too long"))
         .isInstanceOfSatisfying(
-            JournalException.class,
-            unstored -> assertThat(unstored.trouble()).isEqualTo(StoreTrouble.FULL));
+            StoreAccessException.class,
+            unstored -> assertThat(unstored.fault()).isEqualTo(StoreFault.FULL));
     assertThat(bench.network.all()).noneMatch(SchedulerEffect.SendPayload.class::isInstance);
-    assertThat(bench.peer.journal().find(job.id()).orElseThrow().status().isFinal()).isFalse();
-    journal.feel(JobJournal.Health.FINE);
+    assertThat(bench.peer.store().find(job.id()).orElseThrow().status().isFinal()).isFalse();
+    jobStore.feel(JobStore.Health.FINE);
     assertThat(bench.peer.await(job.id(), LIMIT).orElseThrow().status())
         .isEqualTo(JobStatus.CANCELLED);
-    assertThat(bench.peer.journal().history(job.id()))
+    assertThat(bench.peer.store().history(job.id()))
         .hasAtLeastOneElementOfType(JobEvent.Resumed.class);
   }
 
@@ -171,14 +171,14 @@ class JobRecoveryTest {
     PeerFixture bench = start();
     Job job = bench.submit("hello");
     SchedulerEffect.Dial dial = bench.awardTo(peer(1), job);
-    journal.ownership().lost();
+    jobStore.ownership().lost();
     bench.network.sent(SchedulerEffect.Detach.class);
     assertThat(bench.peer.submit(request("more")))
         .isInstanceOf(Submission.StorageUnavailable.class);
     assertThat(bench.network.all())
         .noneMatch(
             sent -> sent instanceof Outcome || sent instanceof SchedulerEffect.AbandonAttempt);
-    journal.ownership().regained();
+    jobStore.ownership().regained();
     await().atMost(LIMIT).until(() -> dials(bench) == 2);
     bench.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));
     bench.deliver(dial, RESULT);
@@ -192,7 +192,7 @@ class JobRecoveryTest {
     Job job = bench.submit("hello");
     bench.network.sent(Offer.class);
     bench.close();
-    assertThat(bench.peer.journal().find(job.id()).orElseThrow().status().isFinal()).isFalse();
+    assertThat(bench.peer.store().find(job.id()).orElseThrow().status().isFinal()).isFalse();
     assertThat(bench.network.all()).noneMatch(Outcome.class::isInstance);
     PeerFixture successor = start();
     assertThat(nextAwarded(successor)).isEqualTo(job.id());
@@ -200,7 +200,7 @@ class JobRecoveryTest {
 
   @Test
   void runningJobIsNotCancelledByAStopAndContinuesAfterTheNextStart() {
-    PeerFixture bench = start(Duration.ofMillis(50), s -> s.journal(journal));
+    PeerFixture bench = start(Duration.ofMillis(50), s -> s.store(jobStore));
     Job job = bench.submit("hello");
     SchedulerEffect.Dial dial = bench.awardTo(peer(1), job);
     bench.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));
@@ -215,7 +215,7 @@ class JobRecoveryTest {
 
   @Test
   void jobDoesNotChangeWhileAStoppingPeerWaitsForItsHandlers() {
-    PeerFixture bench = start(Duration.ofMillis(50), s -> s.journal(journal));
+    PeerFixture bench = start(Duration.ofMillis(50), s -> s.store(jobStore));
     Job job = bench.submit("hello");
     SchedulerEffect.Dial dial = bench.awardTo(peer(1), job);
     AtomicBoolean isHeard = new AtomicBoolean(true);
@@ -243,12 +243,12 @@ class JobRecoveryTest {
   }
 
   @Test
-  void jobWithoutADurableJournalIsCancelledByAStop() {
+  void jobWithoutADurableStoreIsCancelledByAStop() {
     PeerFixture bench = start(Duration.ofMillis(50), s -> s);
     Job job = bench.submit("hello");
     bench.network.sent(Offer.class);
     bench.close();
-    assertThat(bench.peer.journal().find(job.id()).orElseThrow().status())
+    assertThat(bench.peer.store().find(job.id()).orElseThrow().status())
         .isEqualTo(JobStatus.CANCELLED);
     bench.network.sent(Outcome.class);
   }
@@ -256,10 +256,10 @@ class JobRecoveryTest {
   @Test
   void jobThatWaitsInADatabaseInMemoryIsCancelledByAStop() {
     try (Database database = Database.open(DatabaseConfig.of(Database.MEMORY));
-        SqlJobJournal store =
+        SqlJobStore store =
             JobStores.open(
                 database, CoordinationSamples.SELF, StoredJobs.CONFIG, InstantSource.system())) {
-      PeerFixture bench = start(Duration.ZERO, s -> s.journal(store));
+      PeerFixture bench = start(Duration.ZERO, s -> s.store(store));
       Job job = bench.submit("hello");
       bench.network.sent(Offer.class);
       bench.close();
@@ -268,7 +268,7 @@ class JobRecoveryTest {
   }
 
   private PeerFixture start() {
-    return start(Duration.ZERO, s -> s.journal(journal));
+    return start(Duration.ZERO, s -> s.store(jobStore));
   }
 
   private PeerFixture start(Duration drainLimit, UnaryOperator<PeerComponentsBuilder> change) {

@@ -23,9 +23,9 @@ import org.junit.jupiter.api.Test;
 /** Live jobs of a peer whose other jobs are in a database. */
 @Tag("slow")
 class LiveJobsTest {
-  private final HeldJournal journal = new HeldJournal();
+  private final HeldStore store = new HeldStore();
   private final PeerFixture bench =
-      new PeerFixture(PeerFixture.bounds(10, Duration.ZERO), setup -> setup.journal(journal));
+      new PeerFixture(PeerFixture.bounds(10, Duration.ZERO), setup -> setup.store(store));
 
   @AfterEach
   void stop() {
@@ -56,7 +56,7 @@ class LiveJobsTest {
     Job job = submit();
     SchedulerEffect.Dial dial = bench.awardTo(peer(1), job);
     bench.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));
-    journal.ownership().lost();
+    store.ownership().lost();
     submit();
     bench.deliver(dial, content("result"));
     Step.Over over = end(job);
@@ -74,7 +74,7 @@ class LiveJobsTest {
     bench.peer.drain();
     assertThat(end(running).job().status().isFinal()).isFalse();
     assertThat(end(withoutAWorker).job().status().isFinal()).isFalse();
-    assertThat(bench.peer.journal().find(withoutAWorker.id()).orElseThrow().status())
+    assertThat(bench.peer.store().find(withoutAWorker.id()).orElseThrow().status())
         .isEqualTo(JobStatus.CANCELLED);
   }
 

@@ -8,11 +8,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
-import io.grapevine.coordination.journal.InMemoryJobJournal;
 import io.grapevine.coordination.monitoring.CoordinationListener;
+import io.grapevine.coordination.store.InMemoryJobStore;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
@@ -66,7 +66,7 @@ class PeerCoordinationRequesterTest {
     Job over = bench.peer.await(job.id(), LIMIT).orElseThrow();
     assertThat(over.status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(over.worker()).isEqualTo(peer(1));
-    assertThat(bench.peer.journal().result(job.id())).contains(RESULT);
+    assertThat(bench.peer.store().result(job.id())).contains(RESULT);
     bench.network.sent(SchedulerEffect.AcknowledgeResult.class);
     assertThat(bench.network.sent(Outcome.class).status()).isEqualTo(JobStatus.SUCCEEDED);
     await()
@@ -80,13 +80,13 @@ class PeerCoordinationRequesterTest {
   }
 
   @Test
-  void resultIsAcknowledgedOnlyWhenItIsInTheJournal() {
+  void resultIsAcknowledgedOnlyWhenItIsInTheStore() {
     Job job = bench.submit("hello");
     AtomicBoolean early = new AtomicBoolean();
     bench.network.onSend(
         sending -> {
           if (sending instanceof SchedulerEffect.AcknowledgeResult
-              && bench.peer.journal().result(job.id()).isEmpty()) {
+              && bench.peer.store().result(job.id()).isEmpty()) {
             early.set(true);
           }
         });
@@ -150,7 +150,7 @@ class PeerCoordinationRequesterTest {
     watch.close();
     watch.close();
     assertThat(heard).last().isInstanceOf(JobEvent.Concluded.class);
-    assertThat(bench.peer.journal().history(job.id())).endsWith(heard.getLast());
+    assertThat(bench.peer.store().history(job.id())).endsWith(heard.getLast());
     assertThat(bench.peer.snapshot().watches()).isZero();
   }
 
@@ -164,9 +164,9 @@ class PeerCoordinationRequesterTest {
 
   @Test
   void awaitNoticesAnOutcomeThatAnotherPeerWroteToTheSameStore() throws Exception {
-    JobJournal shared = new InMemoryJobJournal();
+    JobStore shared = new InMemoryJobStore();
     bench.close();
-    bench = new PeerFixture(PeerFixture.bounds(1, Duration.ZERO), setup -> setup.journal(shared));
+    bench = new PeerFixture(PeerFixture.bounds(1, Duration.ZERO), setup -> setup.store(shared));
     shared.admit(CoordinationSamples.submitted(7), null, null).join();
     FutureTask<Optional<Job>> waiting =
         new FutureTask<>(() -> bench.peer.await(job(7), Duration.ofHours(1)));
@@ -264,7 +264,7 @@ class PeerCoordinationRequesterTest {
     assertThat(closed.getCount()).isEqualTo(1);
     deliver(dial);
     assertThat(closed.await(5, TimeUnit.SECONDS)).isTrue();
-    assertThat(bench.peer.journal().find(job.id()).orElseThrow().status())
+    assertThat(bench.peer.store().find(job.id()).orElseThrow().status())
         .isEqualTo(JobStatus.SUCCEEDED);
     assertThat(bench.network.all()).last().isInstanceOf(FakeNetwork.Closed.class);
   }

@@ -11,9 +11,9 @@ import static org.awaitility.Awaitility.await;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.ResultStore;
 import io.grapevine.coordination.Submission;
-import io.grapevine.coordination.journal.InMemoryJobJournal;
 import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.coordination.monitoring.CoordinationListener.Dropped;
+import io.grapevine.coordination.store.InMemoryJobStore;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.FailureCode;
@@ -139,7 +139,7 @@ class PeerCoordinationWorkerTest {
     network.onStart = events -> events.workerEvent(award(last));
     var config = Settings.worker(Map.of(ECHO, attempts)).maxResultsDisk(1_000).config();
     var restarted =
-        new PeerComponentsBuilder(network, new InMemoryJobJournal(), bench.peer.catalog())
+        new PeerComponentsBuilder(network, new InMemoryJobStore(), bench.peer.catalog())
             .worker(config, new FakeRunner())
             .bounds(PeerFixture.bounds(1, Duration.ZERO))
             .results(store);

@@ -9,8 +9,8 @@ import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.WorkTypeDescription;
-import io.grapevine.coordination.journal.InMemoryJobJournal;
 import io.grapevine.coordination.machine.LoadProbe;
+import io.grapevine.coordination.store.InMemoryJobStore;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
@@ -67,7 +67,7 @@ final class PeerFixture implements AutoCloseable {
       FakeNetwork network, CoordinationConfig bounds, UnaryOperator<PeerComponentsBuilder> change) {
     this.network = network;
     PeerComponentsBuilder setup =
-        new PeerComponentsBuilder(network, new InMemoryJobJournal(), new NoCatalog())
+        new PeerComponentsBuilder(network, new InMemoryJobStore(), new NoCatalog())
             .worker(
                 Settings.worker(Map.of(CoordinationSamples.ECHO, 2))
                     .reservation(RESERVATION)

@@ -132,6 +132,6 @@ class PostgresScheduledJobsTest extends ScheduledJobsContract {
 
     assertThat(start(2).peer.delete(List.of(job))).containsExactly(job);
 
-    await(() -> requester.journal.find(job).isEmpty());
+    await(() -> requester.store.find(job).isEmpty());
   }
 }

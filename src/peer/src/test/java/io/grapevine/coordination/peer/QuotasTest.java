@@ -4,8 +4,8 @@ import static io.grapevine.testing.CoordinationSamples.request;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.StoreLimits;
-import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.StoredQueue.Size;
 import io.grapevine.coordination.Submission;
@@ -53,7 +53,7 @@ class QuotasTest {
   void reserveOfTheDiskTakesNoNewJob() {
     assertThat(refusalOnDisk(129, Size.ZERO)).isEmpty();
     assertThat(refusalOnDisk(128, Size.ZERO))
-        .contains(new Submission.StorageUnavailable(StoreTrouble.FULL, Duration.ofSeconds(10)));
+        .contains(new Submission.StorageUnavailable(StoreFault.FULL, Duration.ofSeconds(10)));
   }
 
   private static Optional<Submission> refusalOnDisk(long freeMebibytes, Size waiting) {

@@ -13,9 +13,9 @@ import io.grapevine.coordination.BulkSubmission;
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.Cron;
-import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.Retries;
 import io.grapevine.coordination.Schedule;
@@ -52,9 +52,9 @@ import io.grapevine.scheduler.SchedulerEffect.Dial;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.scheduler.queue.JobQueueLimits;
+import io.grapevine.storage.jobs.JobStoreConfig;
 import io.grapevine.storage.jobs.JobStores;
-import io.grapevine.storage.jobs.JournalConfig;
-import io.grapevine.storage.jobs.SqlJobJournal;
+import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.jobs.StoredJobs;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.testing.CoordinationSamples;
@@ -201,7 +201,7 @@ abstract class ScheduledJobsContract {
     assertThat(requester.peer.delete(List.of(first, batch, next)))
         .containsExactlyInAnyOrder(first, batch);
 
-    assertThat(requester.journal.find(first)).isEmpty();
+    assertThat(requester.store.find(first)).isEmpty();
     requester.succeed(next);
   }
 
@@ -340,10 +340,10 @@ abstract class ScheduledJobsContract {
     JobId job = requester.submit(at(HOUR));
     requester.stop();
     try (Database database = database();
-        SqlJobJournal journal = JobStores.open(database, peer(2), StoredJobs.CONFIG, clock)) {
-      journal.own(new IdleOwner());
-      journal.requestCancellations(List.of(new SchedulerEvent.CancelRequested(job, "no need")));
-      await(() -> journal.queue().waitOf(job).isEmpty());
+        SqlJobStore store = JobStores.open(database, peer(2), StoredJobs.CONFIG, clock)) {
+      store.own(new IdleOwner());
+      store.requestCancellations(List.of(new SchedulerEvent.CancelRequested(job, "no need")));
+      await(() -> store.queue().waitOf(job).isEmpty());
     }
     requester = start(1, Duration.ofSeconds(3));
     assertCancelledUnrun(job, "no need");
@@ -400,7 +400,7 @@ abstract class ScheduledJobsContract {
     requester.reachesWorker = false;
     JobId job = requester.submit(JobOptions.builder());
     awaitLane(job);
-    assertThat(requester.journal.isClaimed(job)).isFalse();
+    assertThat(requester.store.isClaimed(job)).isFalse();
 
     requester = startAnother();
     requester.succeed(job);
@@ -510,7 +510,7 @@ abstract class ScheduledJobsContract {
   }
 
   private void awaitCount(int jobs) {
-    await(() -> requester.journal.queue().size().jobs() == jobs);
+    await(() -> requester.store.queue().size().jobs() == jobs);
   }
 
   private void assertEveryKindIsRefused(String client, Class<? extends Submission> refusal) {
@@ -536,13 +536,13 @@ abstract class ScheduledJobsContract {
   void jobHasOneRetryHoweverOftenItIsAskedFor() {
     JobId dead = requester.submit(JobOptions.builder());
     cancel(dead);
-    assertThat(requester.journal.retriedBy(dead)).isEmpty();
+    assertThat(requester.store.retriedBy(dead)).isEmpty();
     JobRequest again = request("ada", JobOptions.builder().retryOf(dead));
     JobId retry = requester.submit(again);
     restart();
 
     assertThat(job(retry).spec().options().retryOf()).isEqualTo(dead);
-    assertThat(requester.journal.retriedBy(dead)).contains(retry);
+    assertThat(requester.store.retriedBy(dead)).contains(retry);
     assertThat(requester.peer.submit(again))
         .isInstanceOfSatisfying(
             Submission.Repeated.class, same -> assertThat(same.job().id()).isEqualTo(retry));
@@ -612,7 +612,7 @@ abstract class ScheduledJobsContract {
     assertSkips(1, "damaged");
     assertThat(requester.schedules.run(schedule())).isEmpty();
     requester.schedules.delete(schedule().id());
-    assertThat(requester.journal.schedules().count(null)).isZero();
+    assertThat(storageOf(requester.store).schedules().count(null)).isZero();
   }
 
   @Test
@@ -622,12 +622,12 @@ abstract class ScheduledJobsContract {
     for (int turn = 1; turn <= 2; turn++) {
       assertThat(tickAfter(HOUR)).containsExactly(first);
       assertSkips(turn, first.toString());
-      assertThat(requester.journal.schedules().outlook().stuck()).isEqualTo(turn - 1);
+      assertThat(storageOf(requester.store).schedules().outlook().stuck()).isEqualTo(turn - 1);
     }
     cancel(first);
     assertThat(schedule().lastStatus()).isEqualTo(JobStatus.CANCELLED);
     assertThat(tickAfter(HOUR)).hasSize(2);
-    assertThat(requester.journal.schedules().outlook().stuck()).isZero();
+    assertThat(storageOf(requester.store).schedules().outlook().stuck()).isZero();
   }
 
   @Test
@@ -894,7 +894,7 @@ abstract class ScheduledJobsContract {
         .withMessageContaining(charge.toString());
 
     JobId secondCharge = retry(charge);
-    JobId secondShip = requester.journal.retriedBy(ship).orElseThrow();
+    JobId secondShip = requester.store.retriedBy(ship).orElseThrow();
     requester.fail(secondCharge, 1);
     assertCancelledUnrun(secondShip, secondCharge.toString());
     assertThat(retry(ship)).isEqualTo(secondShip);
@@ -937,7 +937,7 @@ abstract class ScheduledJobsContract {
             null,
             null,
             null);
-    List<Job> found = requester.journal.list(query).jobs();
+    List<Job> found = requester.store.list(query).jobs();
     assertThat(found).map(Job::id).containsExactlyInAnyOrderElementsOf(jobs);
 
     requester.peer.cancelAll(found.stream().map(Job::spec).toList(), "no need");
@@ -947,7 +947,7 @@ abstract class ScheduledJobsContract {
   }
 
   Queues queues() {
-    return requester.journal.queues();
+    return storageOf(requester.store).queues();
   }
 
   /** No jump of the clock may end its attempt, because the retry would be another start. */
@@ -989,9 +989,9 @@ abstract class ScheduledJobsContract {
 
   private JobId retry(JobId dead) throws Retries.NotRetriedException {
     var _ =
-        new Retries(requester.peer, requester.journal)
+        new Retries(requester.peer, requester.store)
             .retry(job(dead), JobOptions.DEFAULTS, requester.peer::submit);
-    return requester.journal.retriedBy(dead).orElseThrow();
+    return requester.store.retriedBy(dead).orElseThrow();
   }
 
   private Schedule schedule() {
@@ -1053,15 +1053,15 @@ abstract class ScheduledJobsContract {
   List<JobId> jobsOfSchedule() {
     JobQuery query =
         StoredJobs.query(null, null, null, null, null, Map.of(Schedule.LABEL, SCHEDULE));
-    return requester.journal.list(query).jobs().stream().map(Job::id).toList();
+    return requester.store.list(query).jobs().stream().map(Job::id).toList();
   }
 
   Job job(JobId id) {
-    return requester.journal.find(id).orElseThrow();
+    return requester.store.find(id).orElseThrow();
   }
 
   Optional<Wait> waitOf(JobId job) {
-    return requester.journal.queue().waitOf(job);
+    return requester.store.queue().waitOf(job);
   }
 
   void cancel(JobId job) {
@@ -1143,7 +1143,7 @@ abstract class ScheduledJobsContract {
   final class Requester {
     final PeerId id;
     final Database database = database();
-    final SqlJobJournal journal;
+    final SqlJobStore store;
     final PeerCoordination peer;
     final Schedules schedules;
     private final PeerFixture fixture;
@@ -1156,19 +1156,19 @@ abstract class ScheduledJobsContract {
 
     private Requester(PeerId id, Duration lease) {
       this.id = id;
-      journal =
+      store =
           JobStores.open(
-              database, id, new JournalConfig(YEAR.multipliedBy(9), 1_000, 1 << 20, lease), clock);
+              database, id, new JobStoreConfig(YEAR.multipliedBy(9), 1_000, 1 << 20, lease), clock);
       FakeNetwork network = new FakeNetwork(id);
       network.onSend(sent -> answers(sent).forEach(network.events()::schedulerEvent));
       fixture =
           new PeerFixture(
               network,
               bounds,
-              setup -> setup.journal(journal).clock(clock.monotonic()).random(new SecureRandom()));
+              setup -> setup.store(store).clock(clock.monotonic()).random(new SecureRandom()));
       peer = fixture.peer;
-      storageOf(journal).tendParents(peer.childPolicy(ScheduleGuard.NONE), PeerSettings.spool());
-      schedules = new Schedules(storageOf(journal).schedules(), peer, clock);
+      storageOf(store).startParentWatch(peer.childPolicy(ScheduleGuard.NONE), PeerSettings.spool());
+      schedules = new Schedules(storageOf(store).schedules(), peer, clock);
     }
 
     private void countMails(Object sent) {
@@ -1216,7 +1216,7 @@ abstract class ScheduledJobsContract {
     /** Lets a job of its own through the store, so that all that was due before is released. */
     void awaitPass() {
       JobId marker = submit(key(UUID.randomUUID().toString(), 1));
-      await(() -> journal.queue().waitOf(marker).isEmpty());
+      await(() -> store.queue().waitOf(marker).isEmpty());
     }
 
     /** Waits until an attempt of a job, or of an item of a batch, is under way. */
@@ -1258,7 +1258,7 @@ abstract class ScheduledJobsContract {
       started.remove(this);
       schedules.close();
       fixture.close();
-      journal.close();
+      store.close();
       database.close();
     }
 
@@ -1271,7 +1271,7 @@ abstract class ScheduledJobsContract {
   }
 
   /** Claims jobs, and then does nothing with them. */
-  private static final class IdleOwner implements JobJournal.Ownership {
+  private static final class IdleOwner implements JobStore.Ownership {
     @Override
     public boolean takesOver() {
       return true;

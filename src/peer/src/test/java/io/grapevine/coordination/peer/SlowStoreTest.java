@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.BulkSubmission;
-import io.grapevine.coordination.JobJournal;
-import io.grapevine.coordination.StoreTrouble;
+import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.JobId;
 import java.lang.reflect.Proxy;
@@ -31,7 +31,7 @@ class SlowStoreTest {
   private volatile boolean isBehind;
   private volatile boolean hasLostItsJobs;
   private final PeerFixture bench =
-      new PeerFixture(PeerFixture.bounds(1_000, Duration.ZERO), setup -> setup.journal(journal()));
+      new PeerFixture(PeerFixture.bounds(1_000, Duration.ZERO), setup -> setup.store(store()));
 
   @AfterEach
   void stop() {
@@ -41,7 +41,7 @@ class SlowStoreTest {
   @Test
   void storeThatIsBehindGetsNoNewJobsButStillAnswersRepeatedRequests() {
     bench.submit(request("x", "key"));
-    Submission slow = SchedulerDriver.unavailable(StoreTrouble.SLOW);
+    Submission slow = SchedulerDriver.unavailable(StoreFault.SLOW);
 
     isBehind = true;
     assertThat(bench.peer.submit(request("x"))).isEqualTo(slow);
@@ -72,12 +72,12 @@ class SlowStoreTest {
     assertThat(answers).allMatch(answer -> answer.resultNow().isEmpty());
   }
 
-  private JobJournal journal() {
-    JobJournal real = new HeldJournal();
-    return (JobJournal)
+  private JobStore store() {
+    JobStore real = new HeldStore();
+    return (JobStore)
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
-            new Class<?>[] {JobJournal.class},
+            new Class<?>[] {JobStore.class},
             (_, method, arguments) ->
                 switch (method.getName()) {
                   case "isBehind" -> isBehind;

@@ -40,7 +40,7 @@ class WaitingJobsTest {
     Job first = active();
     Job second = accepted("a", Priority.NORMAL, null);
     await().atMost(LIMIT).until(() -> waits(second));
-    assertThat(bench.peer.journal().find(second.id()).orElseThrow().status())
+    assertThat(bench.peer.store().find(second.id()).orElseThrow().status())
         .isEqualTo(JobStatus.QUEUED);
     assertThat(awards(second.id())).isZero();
     bench.peer.cancel(first.id(), "");

@@ -101,12 +101,12 @@ class MembershipTest {
     Invitation invitation = anna.membership.invite(Rights.FULL);
     Machine bert = joined("bert", invitation);
 
-    Newcomer.join(invitation, bert.keys, bert.file);
+    JoinClient.join(invitation, bert.keys, bert.file);
     assertThatThrownBy(() -> joined("second", invitation)).hasMessageContaining("used already");
     assertThat(file("second").path()).doesNotExist();
 
     anna.membership.remove(bert.id());
-    assertThatThrownBy(() -> Newcomer.join(invitation, bert.keys, bert.file))
+    assertThatThrownBy(() -> JoinClient.join(invitation, bert.keys, bert.file))
         .hasMessageContaining("used already");
     assertThat(anna.membership.members()).containsExactly(anna.id());
   }
@@ -213,7 +213,7 @@ class MembershipTest {
     Machine carl = invited("carl", anna);
     bert.host.close();
 
-    Newcomer.join(anna.membership.invite(Rights.FULL), bert.keys, bert.file);
+    JoinClient.join(anna.membership.invite(Rights.FULL), bert.keys, bert.file);
 
     carl.connect(restart(bert));
   }
@@ -355,7 +355,7 @@ class MembershipTest {
     bert.host.close();
     Machine moved = restart(anna);
 
-    Newcomer.join(moved.membership.invite(Rights.FULL), bert.keys, bert.file);
+    JoinClient.join(moved.membership.invite(Rights.FULL), bert.keys, bert.file);
 
     Membership again = restart(bert).membership;
     assertThat(again.addresses()).startsWith(moved.address()).contains(carl.address());
@@ -367,11 +367,11 @@ class MembershipTest {
     Invitation used = anna.membership.invite(Rights.FULL);
     Machine bert = joined("bert", used);
 
-    assertThat(Newcomer.hasRedeemed(used, bert.id(), bert.file)).isTrue();
-    assertThat(Newcomer.hasRedeemed(anna.membership.invite(Rights.FULL), bert.id(), bert.file))
+    assertThat(JoinClient.hasRedeemed(used, bert.id(), bert.file)).isTrue();
+    assertThat(JoinClient.hasRedeemed(anna.membership.invite(Rights.FULL), bert.id(), bert.file))
         .isFalse();
-    assertThat(Newcomer.hasJoined(bert.id(), bert.file)).isTrue();
-    assertThat(Newcomer.hasJoined(anna.id(), anna.file)).isFalse();
+    assertThat(JoinClient.hasJoined(bert.id(), bert.file)).isTrue();
+    assertThat(JoinClient.hasJoined(anna.id(), anna.file)).isFalse();
   }
 
   @Test
@@ -380,8 +380,8 @@ class MembershipTest {
     Invitation real = anna.membership.invite(Rights.FULL);
     Invitation forged = new Invitation(real.key(), real.inviter(), real.addresses(), null);
 
-    assertThat(Newcomer.isMember(real, anna.id(), anna.file)).isTrue();
-    assertThat(Newcomer.isMember(forged, anna.id(), anna.file)).isFalse();
+    assertThat(JoinClient.isMember(real, anna.id(), anna.file)).isTrue();
+    assertThat(JoinClient.isMember(forged, anna.id(), anna.file)).isFalse();
   }
 
   @Test
@@ -497,7 +497,7 @@ class MembershipTest {
     KeyPair pool = requireNonNull(anna.membership.invite(GPUS).ticket()).poolKey();
     Invitation single = anna.membership.invite(RENDER);
 
-    assertThatThrownBy(() -> Newcomer.join(single, pool, file("evil")))
+    assertThatThrownBy(() -> JoinClient.join(single, pool, file("evil")))
         .hasMessageContaining("not valid");
     assertThat(anna.membership.isMember(pool.peerId())).isFalse();
     assertThat(anna.membership.rightsOf(pool.peerId())).contains(GPUS);
@@ -604,7 +604,7 @@ class MembershipTest {
 
   private Machine joined(String name, Invitation invitation) throws Exception {
     KeyPair keys = KeyPair.generate(random);
-    Newcomer.join(invitation, keys, file(name));
+    JoinClient.join(invitation, keys, file(name));
     return start(name, keys, file(name));
   }
 

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;
-import io.grapevine.job.message.Variant;
+import io.grapevine.job.message.Subtype;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.libp2p.fuzz.TestKeys;
 import io.grapevine.libp2p.identity.KeyPair;
@@ -41,18 +41,18 @@ class AnnouncementCodecTest {
   }
 
   @Test
-  void variantsArriveAsFarAsTheyFit() throws Exception {
-    Variant variant =
-        new Variant(
+  void subtypesArriveAsFarAsTheyFit() throws Exception {
+    Subtype subtype =
+        new Subtype(
             new WorkType("print"), "n".repeat(200), Attributes.of(Map.of("tray", "t".repeat(200))));
-    List<Variant> variants = Collections.nCopies(Variant.MAX_COUNT, variant);
+    List<Subtype> subtypes = Collections.nCopies(Subtype.MAX_COUNT, subtype);
     Announcement said =
         new Announcement(
-            AUTHOR.peerId(), "", new TreeSet<>(), null, "1", variants, Attributes.NONE);
+            AUTHOR.peerId(), "", new TreeSet<>(), null, "1", subtypes, Attributes.NONE);
     byte[] message = AnnouncementCodec.encode(said, new byte[0]);
-    assertThat(AnnouncementCodec.decode(message, AUTHOR.peerId()).announcement().variants())
+    assertThat(AnnouncementCodec.decode(message, AUTHOR.peerId()).announcement().subtypes())
         .hasSize(38)
-        .containsOnly(variant);
+        .containsOnly(subtype);
   }
 
   @Test

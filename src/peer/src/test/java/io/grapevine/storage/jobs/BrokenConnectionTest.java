@@ -6,8 +6,8 @@ import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.coordination.JobJournal;
-import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.data.Digest;
@@ -29,12 +29,12 @@ import org.junit.jupiter.api.io.TempDir;
 /** The connection breaks at the worst moments: at a commit, before and after it took effect. */
 @Tag("slow")
 class BrokenConnectionTest {
-  private static final JobJournal.Key KEY = new JobJournal.Key("k", Digest.of(new byte[] {1}));
+  private static final JobStore.Key KEY = new JobStore.Key("k", Digest.of(new byte[] {1}));
 
   @TempDir Path directory;
   private final UnreliableConnections unreliable = new UnreliableConnections();
   private Database database;
-  private SqlJobJournal journal;
+  private SqlJobStore store;
 
   @BeforeEach
   void open() {
@@ -53,13 +53,13 @@ class BrokenConnectionTest {
             32_768,
             128L << 20);
     database = Database.open(config, unreliable::around);
-    journal = JobStores.open(database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system());
+    store = JobStores.open(database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system());
   }
 
   @AfterEach
   void close() {
     unreliable.mend();
-    journal.close();
+    store.close();
     database.close();
   }
 
@@ -70,14 +70,14 @@ class BrokenConnectionTest {
     int number = 0;
     for (Fault fault : Fault.values()) {
       number++;
-      JobJournal.Key key = new JobJournal.Key("k" + number, Digest.of(new byte[] {1}));
+      JobStore.Key key = new JobStore.Key("k" + number, Digest.of(new byte[] {1}));
       unreliable.breakNext(fault, 1);
-      assertThat(journal.admit(submitted(number), key, null).join())
+      assertThat(store.admit(submitted(number), key, null).join())
           .isInstanceOf(Submission.Accepted.class);
       List<JobEvent> expected = new ArrayList<>(List.of(submitted(number)));
       for (JobEvent event : StoredJobs.success(number, content("done"))) {
         unreliable.breakNext(fault, 1);
-        journal.append(event, event instanceof JobEvent.Concluded ? content("done") : null).join();
+        store.append(event, event instanceof JobEvent.Concluded ? content("done") : null).join();
         expected.add(event);
       }
       assertThat(
@@ -87,53 +87,52 @@ class BrokenConnectionTest {
                   .history()
                   .subList(1, expected.size()))
           .isEqualTo(expected.subList(1, expected.size()));
-      assertThat(journal.health()).isEqualTo(JobJournal.Health.FINE);
+      assertThat(store.health()).isEqualTo(JobStore.Health.FINE);
     }
   }
 
   @Test
-  void journalFailsDuringALongOutageAndRecoversFromTheStore() {
-    journal.admit(submitted(1), KEY, null).join();
+  void storeFailsDuringALongOutageAndRecoversFromTheStore() {
+    store.admit(submitted(1), KEY, null).join();
     List<JobEvent> later = StoredJobs.success(1, content("done"));
-    journal.append(later.get(0), null).join();
+    store.append(later.get(0), null).join();
     unreliable.breakNext(Fault.AFTER, Integer.MAX_VALUE);
-    assertThatThrownBy(() -> journal.append(later.get(1), null).join())
-        .hasCauseInstanceOf(JournalException.class);
-    assertThat(journal.health().works()).isFalse();
-    assertThat(journal.health().detail()).isNotBlank();
-    assertThatThrownBy(() -> journal.admit(submitted(2), null, null).join())
-        .hasCauseInstanceOf(JournalException.class);
+    assertThatThrownBy(() -> store.append(later.get(1), null).join())
+        .hasCauseInstanceOf(StoreAccessException.class);
+    assertThat(store.health().works()).isFalse();
+    assertThat(store.health().detail()).isNotBlank();
+    assertThatThrownBy(() -> store.admit(submitted(2), null, null).join())
+        .hasCauseInstanceOf(StoreAccessException.class);
     unreliable.mend();
-    assertThatThrownBy(() -> journal.append(later.get(2), null).join())
+    assertThatThrownBy(() -> store.append(later.get(2), null).join())
         .as("nothing is kept behind a gap")
-        .hasCauseInstanceOf(JournalException.class);
-    journal.admit(submitted(3), null, null).join();
-    assertThat(journal.health()).isEqualTo(JobJournal.Health.FINE);
+        .hasCauseInstanceOf(StoreAccessException.class);
+    store.admit(submitted(3), null, null).join();
+    assertThat(store.health()).isEqualTo(JobStore.Health.FINE);
     List<JobEvent> stored =
-        journal.unfinished().stream()
+        store.unfinished().stream()
             .filter(history -> history.getFirst().job().equals(job(1)))
             .findFirst()
             .orElseThrow();
     assertThat(stored)
         .as("its commit did take effect")
         .containsExactly(submitted(1), later.get(0), later.get(1));
-    journal.append(later.get(2), null).join();
-    assertThat(journal.history(job(1))).hasSize(4);
+    store.append(later.get(2), null).join();
+    assertThat(store.history(job(1))).hasSize(4);
   }
 
   @Test
   void admissionThatFailedBeforeTheCommitIsNotStored() {
     unreliable.breakNext(Fault.BEFORE, Integer.MAX_VALUE);
-    var admission = journal.admit(submitted(1), KEY, null);
-    var entry = journal.append(StoredJobs.refused(1), null);
-    assertThatThrownBy(admission::join).hasCauseInstanceOf(JournalException.class);
+    var admission = store.admit(submitted(1), KEY, null);
+    var entry = store.append(StoredJobs.refused(1), null);
+    assertThatThrownBy(admission::join).hasCauseInstanceOf(StoreAccessException.class);
     assertThatThrownBy(entry::join)
         .as("an entry of a job that is not in the store")
-        .hasCauseInstanceOf(JournalException.class);
+        .hasCauseInstanceOf(StoreAccessException.class);
     unreliable.mend();
-    assertThat(journal.recall(KEY, submitted(1).spec()::withId)).isEmpty();
-    assertThat(journal.admit(submitted(2), KEY, null).join())
-        .isInstanceOf(Submission.Accepted.class);
-    assertThat(journal.find(job(1))).isEmpty();
+    assertThat(store.recall(KEY, submitted(1).spec()::withId)).isEmpty();
+    assertThat(store.admit(submitted(2), KEY, null).join()).isInstanceOf(Submission.Accepted.class);
+    assertThat(store.find(job(1))).isEmpty();
   }
 }

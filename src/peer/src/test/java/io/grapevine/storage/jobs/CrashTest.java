@@ -2,7 +2,7 @@ package io.grapevine.storage.jobs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.JobStore;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.storage.sql.Database;
@@ -40,27 +40,27 @@ class CrashTest {
     for (int crash = 1; crash <= CRASHES; crash++) {
       acknowledged.addAll(runAndKill(url, crash));
       try (Database database = Database.open(DatabaseConfig.of(url));
-          SqlJobJournal journal =
+          SqlJobStore store =
               JobStores.open(
                   database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system())) {
-        check(journal, acknowledged);
+        check(store, acknowledged);
       }
     }
   }
 
-  private static void check(JobJournal journal, List<String> acknowledged) {
+  private static void check(JobStore store, List<String> acknowledged) {
     assertThat(acknowledged).hasSizeGreaterThanOrEqualTo(LINES);
     for (String line : acknowledged) {
       String[] words = line.split(" ", 2);
       JobId id = JobId.parse(words[1]).orElseThrow();
-      List<JobEvent> history = journal.history(id);
+      List<JobEvent> history = store.history(id);
       assertThat(history).as(line).isNotEmpty();
       if (words[0].equals(CrashingWriter.CONCLUDED)) {
         assertThat(history.getLast()).as(line).isInstanceOf(JobEvent.Concluded.class);
-        assertThat(journal.result(id)).as(line).isPresent();
+        assertThat(store.result(id)).as(line).isPresent();
       }
     }
-    for (List<JobEvent> history : journal.unfinished()) {
+    for (List<JobEvent> history : store.unfinished()) {
       assertThat(history).noneMatch(JobEvent.Concluded.class::isInstance);
     }
   }

@@ -20,24 +20,24 @@ final class CrashingWriter {
   /** Takes the address of the store and the number of the round. */
   public static void main(String... arguments) throws InterruptedException {
     Database database = Database.open(DatabaseConfig.of(arguments[0]));
-    SqlJobJournal journal =
+    SqlJobStore store =
         JobStores.open(database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system());
     AtomicInteger numbers = new AtomicInteger(Integer.parseInt(arguments[1]) * JOBS_PER_ROUND);
     Thread last = Thread.currentThread();
     for (int i = 0; i < THREADS; i++) {
-      last = Thread.ofPlatform().start(() -> write(journal, numbers));
+      last = Thread.ofPlatform().start(() -> write(store, numbers));
     }
     last.join();
   }
 
-  private static void write(SqlJobJournal journal, AtomicInteger numbers) {
+  private static void write(SqlJobStore store, AtomicInteger numbers) {
     Content result = JobSamples.content("done");
     while (true) {
       int number = numbers.incrementAndGet();
-      journal.admit(StoredJobs.submitted(number), null, null).join();
+      store.admit(StoredJobs.submitted(number), null, null).join();
       say(ADMITTED, number);
       for (JobEvent event : StoredJobs.success(number, result)) {
-        var durable = journal.append(event, event instanceof JobEvent.Concluded ? result : null);
+        var durable = store.append(event, event instanceof JobEvent.Concluded ? result : null);
         if (event instanceof JobEvent.Concluded) {
           durable.join();
         }

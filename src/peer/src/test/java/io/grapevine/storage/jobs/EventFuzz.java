@@ -2,7 +2,7 @@ package io.grapevine.storage.jobs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.journal.EventCodec;
+import io.grapevine.coordination.store.EventCodec;
 import io.grapevine.job.JobEvent;
 import io.grapevine.libp2p.fuzz.Claims;
 import io.grapevine.libp2p.fuzz.Cost;

@@ -4,8 +4,8 @@ import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.coordination.JobJournal;
-import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
@@ -29,7 +29,7 @@ class FullDiskTest {
 
   @TempDir Path directory;
   private Database database;
-  private SqlJobJournal journal;
+  private SqlJobStore store;
   private volatile int pages = 100_000;
 
   @BeforeEach
@@ -38,45 +38,45 @@ class FullDiskTest {
         Database.open(
             DatabaseConfig.of("jdbc:sqlite:" + directory.resolve("store.db")),
             real -> () -> limited(real.connect()));
-    journal = JobStores.open(database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system());
+    store = JobStores.open(database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system());
   }
 
   @AfterEach
   void close() {
-    journal.close();
+    store.close();
     database.close();
   }
 
   @Test
-  void journalRefusesJobsWhileTheDiskIsFullAndRecovers() {
+  void storeRefusesJobsWhileTheDiskIsFullAndRecovers() {
     mayHavePages(200);
     int number = 0;
     Throwable refusal = null;
     while (refusal == null && number < 1_000) {
       number++;
       try {
-        journal.admit(large(number), null, null).join();
+        store.admit(large(number), null, null).join();
       } catch (CompletionException full) {
         refusal = full.getCause();
       }
     }
     assertThat(number).isBetween(5, 20);
-    assertThat(refusal).isInstanceOf(JournalException.class).hasMessageContaining("is full");
-    assertThat(journal.health().works()).isFalse();
-    assertThat(journal.health().detail()).contains("is full");
+    assertThat(refusal).isInstanceOf(StoreAccessException.class).hasMessageContaining("is full");
+    assertThat(store.health().works()).isFalse();
+    assertThat(store.health().detail()).contains("is full");
     JobTables tables = new JobTables(StoredJobs.SELF, database, InstantSource.system());
     for (int earlier = 1; earlier < number; earlier++) {
       assertThat(tables.payload(job(earlier))).contains(large(earlier).spec().payload());
       assertThat(tables.find(job(earlier)).orElseThrow().history()).hasSize(1);
     }
-    assertThat(journal.find(job(number))).isEmpty();
+    assertThat(store.find(job(number))).isEmpty();
     int refused = number;
-    assertThatThrownBy(() -> journal.admit(large(refused), null, null).join())
-        .hasCauseInstanceOf(JournalException.class);
+    assertThatThrownBy(() -> store.admit(large(refused), null, null).join())
+        .hasCauseInstanceOf(StoreAccessException.class);
     mayHavePages(100_000);
-    journal.admit(large(number), null, null).join();
-    assertThat(journal.health()).isEqualTo(JobJournal.Health.FINE);
-    assertThat(journal.unfinished()).hasSize(number);
+    store.admit(large(number), null, null).join();
+    assertThat(store.health()).isEqualTo(JobStore.Health.FINE);
+    assertThat(store.unfinished()).hasSize(number);
   }
 
   /** The writer's connections know the limit, and one that failed is replaced. */

@@ -33,7 +33,7 @@ public final class GrowingBatch implements AutoCloseable {
 
   private final Database database = Database.open(DatabaseConfig.of("memory"));
   private final InstantSource clock = InstantSource.fixed(JobSamples.START);
-  private final SqlJobJournal journal =
+  private final SqlJobStore store =
       JobStores.open(database, StoredJobs.SELF, StoredJobs.CONFIG, clock);
   private final List<JobSpec> items = new ArrayList<>();
   private final Parent.Context context;
@@ -43,14 +43,14 @@ public final class GrowingBatch implements AutoCloseable {
     context =
         new Parent.Context(
             StoredJobs.SELF,
-            journal,
+            store.storage,
             tables,
             new SqlJobTrees(database, tables),
             new AnyChild(),
             PeerSettings.spool(),
             clock,
             new HashMap<>(Map.of(ID, plan)));
-    journal.enqueue(submitted(ID, list, null), null).join();
+    store.enqueue(submitted(ID, list, null), null).join();
     var _ =
         context.call(
             batch -> new Promotion(batch, tables, database.dialect(), clock.instant()).run());
@@ -63,7 +63,7 @@ public final class GrowingBatch implements AutoCloseable {
   }
 
   public List<LeftOut> leftOut() {
-    return journal.trees().counts(ID).leftOut();
+    return store.trees().counts(ID).leftOut();
   }
 
   /** Stores a result for the item at a place, and lets the batch follow it. */
@@ -99,7 +99,7 @@ public final class GrowingBatch implements AutoCloseable {
 
   @Override
   public void close() {
-    journal.close();
+    store.close();
     database.close();
   }
 

@@ -5,7 +5,7 @@ import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import io.grapevine.coordination.journal.EventCodec;
+import io.grapevine.coordination.store.EventCodec;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Job;

@@ -8,12 +8,12 @@ import java.time.InstantSource;
 public final class JobStores {
   private JobStores() {}
 
-  public static SqlJobJournal open(
-      Database database, PeerId self, JournalConfig config, InstantSource clock) {
+  public static SqlJobStore open(
+      Database database, PeerId self, JobStoreConfig config, InstantSource clock) {
     return JobStorage.open(database, self, config, clock).jobs();
   }
 
-  public static JobStorage storageOf(SqlJobJournal jobs) {
+  public static JobStorage storageOf(SqlJobStore jobs) {
     return jobs.storage;
   }
 }

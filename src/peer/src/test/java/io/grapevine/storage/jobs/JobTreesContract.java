@@ -100,7 +100,7 @@ abstract class JobTreesContract {
   private KeyPair identity = KeyPair.generate(new SecureRandom());
   private CoordinationConfig bounds = PeerSettings.coordination();
   private Database database;
-  private SqlJobJournal journal;
+  private SqlJobStore store;
   TestPeer peer;
 
   abstract String url();
@@ -108,20 +108,20 @@ abstract class JobTreesContract {
   @BeforeEach
   void start() throws IOException {
     database = Database.open(DatabaseConfig.of(url()));
-    journal =
+    store =
         JobStores.open(
             database,
             identity.peerId(),
-            new JournalConfig(Duration.ofDays(1), 1_000, 1 << 28, PATIENCE),
+            new JobStoreConfig(Duration.ofDays(1), 1_000, 1 << 28, PATIENCE),
             InstantSource.system());
-    storageOf(journal).eraseSecrets(catalog);
+    storageOf(store).eraseSecrets(catalog);
     Map<WorkType, Integer> slots = Map.of(SPLIT, 1, ECHO, 8, LOGIN, 1);
     peer =
         TestPeer.of(
             () -> Networks.own(identity),
             setup ->
                 setup
-                    .journal(journal)
+                    .store(store)
                     .catalog(catalog)
                     .bounds(bounds)
                     .worker(Settings.worker(slots).config(), Runners.of(catalog, slots)));
@@ -130,7 +130,7 @@ abstract class JobTreesContract {
   @AfterEach
   void stop() {
     peer.close();
-    journal.close();
+    store.close();
     database.close();
   }
 
@@ -146,7 +146,7 @@ abstract class JobTreesContract {
     assertResult(parent, "{'all':[0,[1,2]],'a':1}");
     assertThat(peer.counts(parent))
         .isEqualTo(new JobTrees.Counts(2, 0, 2, 0, children(parent).getLast().id(), List.of()));
-    assertThat(journal.list(StoredJobs.query(new JobQuery.Scope.Jobs())).jobs())
+    assertThat(store.list(StoredJobs.query(new JobQuery.Scope.Jobs())).jobs())
         .extracting(Job::id)
         .containsExactly(parent);
   }
@@ -165,21 +165,21 @@ abstract class JobTreesContract {
                 + LAST);
 
     assertThat(ended(parent).failure()).isNull();
-    assertThat(text(journal.result(parent).orElseThrow()).replace(file, "file"))
+    assertThat(text(store.result(parent).orElseThrow()).replace(file, "file"))
         .contains("[null]", "image/png\r\n\r\nfile\r\n");
   }
 
   @Test
   void restartAfterEveryCommitMakesEachChildAndTheLastStepOnce() throws IOException {
     int count = Parent.PORTION + 1;
-    storageOf(journal).queues().setPaused(ECHO, true);
+    storageOf(store).queues().setPaused(ECHO, true);
     JobId parent = waiting(split(echoes(count) + LAST));
     for (int made : List.of(0, Parent.PORTION, count)) {
       commitOnce(parent);
       restart();
       assertThat(rows("children")).isEqualTo(made);
     }
-    storageOf(journal).queues().setPaused(ECHO, false);
+    storageOf(store).queues().setPaused(ECHO, false);
     await(() -> rows("jobs WHERE outcome IS NOT NULL") == count);
     commitOnce(parent);
     restart();
@@ -278,7 +278,7 @@ abstract class JobTreesContract {
   @Test
   void parentHoldsItsKeyButNoSlotAndItsWebhookAndSuccessorWait() {
     tend();
-    storageOf(journal).queues().setPaused(ECHO, true);
+    storageOf(store).queues().setPaused(ECHO, true);
     Concurrency key = new Concurrency("key", 1);
     JobId parent =
         waiting(
@@ -296,10 +296,10 @@ abstract class JobTreesContract {
     assertThat(List.of(job(rival), job(successor)))
         .extracting(Job::status)
         .containsOnly(JobStatus.SCHEDULED);
-    assertThat(journal.result(parent)).isEmpty();
+    assertThat(store.result(parent)).isEmpty();
     assertThat(rows("callbacks")).isZero();
 
-    storageOf(journal).queues().setPaused(ECHO, false);
+    storageOf(store).queues().setPaused(ECHO, false);
     assertResult(rival, "[]");
     assertResult(successor, "[]");
     assertThat(rows("callbacks")).isOne();
@@ -309,12 +309,12 @@ abstract class JobTreesContract {
   void parentFailsOnceAllHaveEndedWithTheFirstRealError() {
     tend();
     failing.add("2");
-    storageOf(journal).queues().setPaused(ECHO, true);
+    storageOf(store).queues().setPaused(ECHO, true);
     JobId parent = split(UNSERVED + echoes(2) + LAST);
     await(() -> children(parent).size() == 3);
     peer.coordination.cancel(children(parent).getFirst().id(), "enough");
     await(() -> peer.counts(parent).failed() == 1);
-    storageOf(journal).queues().setPaused(ECHO, false);
+    storageOf(store).queues().setPaused(ECHO, false);
 
     assertThat(failure(parent).detail()).startsWith("2 is broken").contains("2 of 3 children");
     assertThat(children(parent)).hasSize(3);
@@ -371,8 +371,8 @@ abstract class JobTreesContract {
 
   @Test
   void parentPublishesOneOutcomeWithTheReceiptForItsListAndEachJobEarnsOnce() throws IOException {
-    storageOf(journal).queues().setReward(SPLIT, 100);
-    storageOf(journal).queues().setReward(ECHO, 1);
+    storageOf(store).queues().setReward(SPLIT, 100);
+    storageOf(store).queues().setReward(ECHO, 1);
     restart();
     tend();
     JobId parent = split(echoes(2));
@@ -382,7 +382,7 @@ abstract class JobTreesContract {
         .filteredOn(outcome -> outcome.job().equals(parent))
         .extracting(outcome -> requireNonNull(outcome.receipt()).usage().resultSize())
         .containsExactly((long) echoes(2).length());
-    assertThat(storageOf(journal).queues().rewards(WorkRole.REQUESTER))
+    assertThat(storageOf(store).queues().rewards(WorkRole.REQUESTER))
         .isEqualTo(Map.of(peer.id(), 102L));
   }
 
@@ -440,7 +440,7 @@ abstract class JobTreesContract {
     JobId retry = mend(parent, JobOptions.builder().maxAttempts(9).build());
 
     assertResult(retry, "[1,[1,2]]");
-    assertResult(journal.retriedBy(last).orElseThrow(), "9");
+    assertResult(store.retriedBy(last).orElseThrow(), "9");
     assertThat(runs).containsExactly("2", "[1,[1,2]]", "8", "9");
     assertThat(children(children(retry).get(1).id()).getLast().spec().maxAttempts()).isEqualTo(9);
     assertThat(job(parent).status()).isEqualTo(JobStatus.FAILED);
@@ -505,12 +505,12 @@ abstract class JobTreesContract {
             children(parent).stream()
                 .noneMatch(
                     child ->
-                        journal.payload(child.id()).orElseThrow().bytes().text().contains("hush")));
+                        store.payload(child.id()).orElseThrow().bytes().text().contains("hush")));
   }
 
   /** Until this is called, a parent takes a turn only when the test says so. */
   void tend() {
-    storageOf(journal).tendParents(policy(), PeerSettings.spool());
+    storageOf(store).startParentWatch(policy(), PeerSettings.spool());
   }
 
   private ChildPolicy policy() {
@@ -562,9 +562,9 @@ abstract class JobTreesContract {
       Parent.takeTurn(
           new Parent.Context(
               peer.id(),
-              journal,
+              store.storage,
               tables(),
-              (SqlJobTrees) journal.trees(),
+              (SqlJobTrees) store.trees(),
               policy,
               PeerSettings.spool(),
               InstantSource.system(),
@@ -604,8 +604,8 @@ abstract class JobTreesContract {
     new Retention(
             database,
             tables(),
-            (QueueCounts) journal.queue(),
-            new JournalConfig(Duration.ofDays(1), 1, bytes, PATIENCE),
+            (QueueCounts) store.queue(),
+            new JobStoreConfig(Duration.ofDays(1), 1, bytes, PATIENCE),
             InstantSource.system(),
             gone::add)
         .apply();
@@ -617,7 +617,7 @@ abstract class JobTreesContract {
     assertThat(ended(dead).status()).isEqualTo(JobStatus.FAILED);
     failing.clear();
     runs.clear();
-    return new Retries(peer.coordination, journal).retry(job(dead), changes, this::submit);
+    return new Retries(peer.coordination, store).retry(job(dead), changes, this::submit);
   }
 
   static String echoes(int count) {
@@ -666,11 +666,11 @@ abstract class JobTreesContract {
   }
 
   private Job job(JobId id) {
-    return journal.find(id).orElseThrow();
+    return store.find(id).orElseThrow();
   }
 
   private List<Job> children(JobId parent) {
-    return journal.list(StoredJobs.query(new JobQuery.Scope.ChildrenOf(parent))).jobs().reversed();
+    return store.list(StoredJobs.query(new JobQuery.Scope.ChildrenOf(parent))).jobs().reversed();
   }
 
   private JobId waiting(JobId parent) {
@@ -689,7 +689,7 @@ abstract class JobTreesContract {
 
   void assertResult(JobId id, String json) {
     assertThat(ended(id).failure()).isNull();
-    assertThat(journal.result(id).orElseThrow().bytes().text()).isEqualTo(json.replace('\'', '"'));
+    assertThat(store.result(id).orElseThrow().bytes().text()).isEqualTo(json.replace('\'', '"'));
   }
 
   private void assertRefused(JobId parent, String reason) {

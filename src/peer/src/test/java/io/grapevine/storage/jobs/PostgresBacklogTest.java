@@ -308,25 +308,25 @@ class PostgresBacklogTest {
         .orElse(0L);
   }
 
-  /** Plays the scheduler for one job, while the journal is working on the backlog. */
+  /** Plays the scheduler for one job, while the store is working on the backlog. */
   private static void runJobOfAnotherClient(Database database) {
-    JournalConfig config =
-        new JournalConfig(Duration.ofDays(1), 1_000, 1 << 20, Duration.ofHours(1));
+    JobStoreConfig config =
+        new JobStoreConfig(Duration.ofDays(1), 1_000, 1 << 20, Duration.ofHours(1));
     InstantSource clock = InstantSource.fixed(Instant.EPOCH.plusNanos(1_000_000));
     JobEvent.Submitted job = StoredJobs.submitted(2, "bob", options -> options);
     long lane = Lanes.of(job.spec());
     Content result = JobSamples.content("done");
-    try (SqlJobJournal journal = JobStores.open(database, SELF, config, clock)) {
+    try (SqlJobStore store = JobStores.open(database, SELF, config, clock)) {
       RecordingOwner owner = new RecordingOwner();
-      journal.enqueue(job, null).join();
-      journal.own(owner);
+      store.enqueue(job, null).join();
+      store.own(owner);
       owner.await(LanesSeen.class, seen -> seen.lanes().stream().anyMatch(it -> it.lane() == lane));
-      journal.claim(StoredJobs.claimWithoutAwards(lane, 1));
+      store.claim(StoredJobs.claimWithoutAwards(lane, 1));
       assertThat(owner.await(Claimed.class, _ -> true).jobs()).hasSize(1);
       for (JobEvent event : StoredJobs.success(2, result)) {
-        journal.append(event, event instanceof JobEvent.Concluded ? result : null).join();
+        store.append(event, event instanceof JobEvent.Concluded ? result : null).join();
       }
-      assertThat(journal.find(job.job()).orElseThrow().status()).isEqualTo(JobStatus.SUCCEEDED);
+      assertThat(store.find(job.job()).orElseThrow().status()).isEqualTo(JobStatus.SUCCEEDED);
     }
   }
 }

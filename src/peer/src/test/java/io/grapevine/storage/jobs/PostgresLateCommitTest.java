@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.job.JobEvent;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
@@ -47,16 +47,16 @@ class PostgresLateCommitTest {
     DatabaseConfig config =
         new DatabaseConfig(url, null, null, null, 4, Duration.ZERO, 32_768, 128L << 20);
     try (Database database = Database.open(config, this::cut);
-        SqlJobJournal journal =
+        SqlJobStore store =
             JobStores.open(database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system())) {
       cuts = true;
-      assertThatThrownBy(() -> journal.admit(submitted(1), null, null).join())
-          .hasCauseInstanceOf(JournalException.class);
-      journal.admit(submitted(2), null, null).join();
-      assertThat(journal.health().works()).isTrue();
+      assertThatThrownBy(() -> store.admit(submitted(1), null, null).join())
+          .hasCauseInstanceOf(StoreAccessException.class);
+      store.admit(submitted(2), null, null).join();
+      assertThat(store.health().works()).isTrue();
 
       CompletableFuture<List<List<JobEvent>>> unfinished =
-          CompletableFuture.supplyAsync(journal::unfinished);
+          CompletableFuture.supplyAsync(store::unfinished);
       await().atMost(PATIENCE).until(() -> unfinished.isDone() || somebodyWaits(url));
       try (Connection held = late.getAndSet(null)) {
         assertThat(held).isNotNull();

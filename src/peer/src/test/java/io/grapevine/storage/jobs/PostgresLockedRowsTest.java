@@ -34,11 +34,11 @@ import org.junit.jupiter.api.Test;
 class PostgresLockedRowsTest {
   private static final InstantSource CLOCK = InstantSource.fixed(START.plus(Duration.ofDays(1)));
   private static final String READY = "waits_for = 'WORKER'";
-  private static final JournalConfig BY_AGE =
-      new JournalConfig(Duration.ZERO, 20, 1 << 20, StoredJobs.CONFIG.lease());
+  private static final JobStoreConfig BY_AGE =
+      new JobStoreConfig(Duration.ZERO, 20, 1 << 20, StoredJobs.CONFIG.lease());
 
   private Database database;
-  private SqlJobJournal journal;
+  private SqlJobStore store;
   private JobTables tables;
   private Connection operator;
 
@@ -46,7 +46,7 @@ class PostgresLockedRowsTest {
   void open() throws SQLException {
     String url = TestPostgres.freshUrl();
     database = Database.open(DatabaseConfig.of(url));
-    journal = JobStores.open(database, SELF, StoredJobs.CONFIG, CLOCK);
+    store = JobStores.open(database, SELF, StoredJobs.CONFIG, CLOCK);
     tables = new JobTables(SELF, database, CLOCK);
     operator = DriverManager.getConnection(url);
     operator.setAutoCommit(false);
@@ -57,7 +57,7 @@ class PostgresLockedRowsTest {
     // Nothing is open if the test was skipped for lack of PostgreSQL.
     if (database != null) {
       operator.close();
-      journal.close();
+      store.close();
       database.close();
     }
   }
@@ -65,14 +65,14 @@ class PostgresLockedRowsTest {
   @Test
   void lockedHeadOfAConcurrencyKeyIsNotOvertakenAndHoldsUpNoOtherKey() throws SQLException {
     for (int number = 1; number <= 3; number++) {
-      journal.enqueue(keyed(number, "a"), null).join();
+      store.enqueue(keyed(number, "a"), null).join();
     }
     promote();
     assertThat(jobs(READY)).containsExactly(job(1));
     String end =
         "UPDATE jobs SET waits_for = NULL, outcome = 'FAILED', finished_at = 1 WHERE " + READY;
     database.writer().submit(rows -> rows.execute(end)).join();
-    journal.enqueue(keyed(4, "b"), null).join();
+    store.enqueue(keyed(4, "b"), null).join();
 
     lock(2);
     promote();
@@ -88,8 +88,8 @@ class PostgresLockedRowsTest {
   void lockedPredecessorHoldsUpOnlyItsOwnArrival() throws SQLException {
     finish(submitted(1), 1);
     finish(submitted(2), 2);
-    journal.relay(submitted(3, "ada", options -> options.afterAny(List.of(job(1)))), null).join();
-    journal.relay(submitted(4, "ada", options -> options.afterAny(List.of(job(2)))), null).join();
+    store.relay(submitted(3, "ada", options -> options.afterAny(List.of(job(1)))), null).join();
+    store.relay(submitted(4, "ada", options -> options.afterAny(List.of(job(2)))), null).join();
 
     lock(1);
     promote();
@@ -110,8 +110,8 @@ class PostgresLockedRowsTest {
             .mapToObj(i -> submitted(i, "ada", options -> options.afterAny(List.of(job(1)))))
             .toList();
 
-    assertThat(journal.enqueueAll(moreThanOnePass, List.of()).join()).hasSize(600);
-    journal.relay(submitted(700, "ada", options -> options.afterAny(List.of(job(2)))), null).join();
+    assertThat(store.enqueueAll(moreThanOnePass, List.of()).join()).hasSize(600);
+    store.relay(submitted(700, "ada", options -> options.afterAny(List.of(job(2)))), null).join();
     assertThat(List.of(promote(), promote(), promote()))
         .as("passes follow each other only until all arrivals were tried")
         .containsExactly(true, true, false);
@@ -165,8 +165,8 @@ class PostgresLockedRowsTest {
   }
 
   private void finish(JobEvent.Submitted job, int number) {
-    journal.admit(job, null, null).join();
-    journal.append(refused(number), null).join();
+    store.admit(job, null, null).join();
+    store.append(refused(number), null).join();
   }
 
   private void lock(int number) throws SQLException {
@@ -185,8 +185,14 @@ class PostgresLockedRowsTest {
         .hasMore();
   }
 
-  private List<JobId> keptAfterRetention(JournalConfig config) {
-    new Retention(database, tables, (QueueCounts) journal.queue(), config, CLOCK, journal::forget)
+  private List<JobId> keptAfterRetention(JobStoreConfig config) {
+    new Retention(
+            database,
+            tables,
+            (QueueCounts) store.queue(),
+            config,
+            CLOCK,
+            store.storage.cache::remove)
         .apply();
     return jobs("TRUE");
   }

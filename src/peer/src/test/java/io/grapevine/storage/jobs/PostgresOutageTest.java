@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.JobJournal;
-import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
@@ -26,7 +26,7 @@ class PostgresOutageTest {
   private static final Duration LEASE = Duration.ofMillis(600);
 
   @Test
-  void journalFailsWhileTheServerIsDownAndRecovers() {
+  void storeFailsWhileTheServerIsDownAndRecovers() {
     PostgresServer server = PostgresServer.start();
     DatabaseConfig config =
         new DatabaseConfig(
@@ -38,42 +38,41 @@ class PostgresOutageTest {
             Duration.ofMillis(200),
             32_768,
             128L << 20);
-    JournalConfig bounds = new JournalConfig(Duration.ofDays(9_999), 1_000, 1 << 20, LEASE);
+    JobStoreConfig bounds = new JobStoreConfig(Duration.ofDays(9_999), 1_000, 1 << 20, LEASE);
     try (Database database = Database.open(config);
-        SqlJobJournal journal =
+        SqlJobStore store =
             JobStores.open(database, StoredJobs.SELF, bounds, InstantSource.system())) {
-      journal.own(new Unconcerned());
-      journal.admit(submitted(1), null, null).join();
-      journal.admit(submitted(2), null, null).join();
+      store.own(new Unconcerned());
+      store.admit(submitted(1), null, null).join();
+      store.admit(submitted(2), null, null).join();
       server.crash();
-      assertThatThrownBy(() -> journal.admit(submitted(3), null, null).join())
-          .hasCauseInstanceOf(JournalException.class)
+      assertThatThrownBy(() -> store.admit(submitted(3), null, null).join())
+          .hasCauseInstanceOf(StoreAccessException.class)
           .hasMessageContaining("store");
-      assertThatThrownBy(() -> journal.append(StoredJobs.refused(1), null).join())
-          .hasCauseInstanceOf(JournalException.class);
-      assertThat(journal.health().works()).isFalse();
-      assertThat(journal.health().detail())
+      assertThatThrownBy(() -> store.append(StoredJobs.refused(1), null).join())
+          .hasCauseInstanceOf(StoreAccessException.class);
+      assertThat(store.health().works()).isFalse();
+      assertThat(store.health().detail())
           .isEqualTo(
               "the store 127.0.0.1:%d/postgres cannot be reached or cannot work: Connection"
                   + " refused. Check that the server runs, answers and can be reached from here,"
                   + " and its log.",
               server.port());
-      assertThat(journal.find(job(1))).as("what is under way is in memory").isPresent();
-      assertThatThrownBy(() -> journal.find(job(99))).isInstanceOf(JournalException.class);
+      assertThat(store.find(job(1))).as("what is under way is in memory").isPresent();
+      assertThatThrownBy(() -> store.find(job(99))).isInstanceOf(StoreAccessException.class);
       server.startAgain();
-      await().atMost(Duration.ofSeconds(30)).until(() -> journal.health().works());
-      assertThat(journal.unfinished())
-          .containsExactly(List.of(submitted(1)), List.of(submitted(2)));
-      journal.append(StoredJobs.refused(1), null).join();
-      journal.admit(submitted(3), null, null).join();
-      assertThat(journal.find(job(99))).isEmpty();
+      await().atMost(Duration.ofSeconds(30)).until(() -> store.health().works());
+      assertThat(store.unfinished()).containsExactly(List.of(submitted(1)), List.of(submitted(2)));
+      store.append(StoredJobs.refused(1), null).join();
+      store.admit(submitted(3), null, null).join();
+      assertThat(store.find(job(99))).isEmpty();
     } finally {
       server.close();
     }
   }
 
   /** Alone on its database, and therefore never suspected by anybody. */
-  private static final class Unconcerned implements JobJournal.Ownership {
+  private static final class Unconcerned implements JobStore.Ownership {
     @Override
     public boolean takesOver() {
       return true;

@@ -6,7 +6,7 @@ import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.JobStore;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
@@ -66,16 +66,16 @@ class PostgresRoundTripsTest {
             Database.open(
                 DatabaseConfig.of(TestPostgres.freshUrl()),
                 real -> () -> counting(Connection.class, real.connect()));
-        SqlJobJournal journal = JobStores.open(database, SELF, StoredJobs.CONFIG, CLOCK)) {
-      finishPredecessors(journal);
+        SqlJobStore store = JobStores.open(database, SELF, StoredJobs.CONFIG, CLOCK)) {
+      finishPredecessors(store);
       if (kind == Kind.ARRIVALS) {
         Digest request = Digest.of(new byte[1]);
-        jobs.forEach(it -> journal.relay(it, new JobJournal.Key("k" + it.job(), request)).join());
+        jobs.forEach(it -> store.relay(it, new JobStore.Key("k" + it.job(), request)).join());
       }
       statements.set(0);
 
       if (kind != Kind.ARRIVALS) {
-        journal.enqueueAll(jobs, List.of()).join();
+        store.enqueueAll(jobs, List.of()).join();
       }
       JobTables tables = new JobTables(SELF, database, CLOCK);
       database
@@ -89,15 +89,14 @@ class PostgresRoundTripsTest {
     }
   }
 
-  private static void finishPredecessors(SqlJobJournal journal) {
+  private static void finishPredecessors(SqlJobStore store) {
     Content result = JobSamples.content("done");
     IntStream.rangeClosed(1, JOBS)
         .mapToObj(
             i ->
-                journal
+                store
                     .admit(submitted(i), null, null)
-                    .thenComposeAsync(
-                        _ -> journal.appendAll(StoredJobs.success(i, result), result)))
+                    .thenComposeAsync(_ -> store.appendAll(StoredJobs.success(i, result), result)))
         .toList()
         .forEach(CompletableFuture::join);
   }

@@ -128,13 +128,13 @@ class QueryPlansTest {
   }
 
   private static void runRetention(Database database, JobTables tables) {
-    try (SqlJobJournal journal = JobStores.open(database, SELF, CONFIG, InstantSource.system())) {
+    try (SqlJobStore store = JobStores.open(database, SELF, CONFIG, InstantSource.system())) {
       for (int number = 1; number <= 2; number++) {
-        journal.admit(StoredJobs.inBatch(number, 1), null, null).join();
-        journal.append(StoredJobs.refused(number), null).join();
+        store.admit(StoredJobs.inBatch(number, 1), null, null).join();
+        store.append(StoredJobs.refused(number), null).join();
       }
     }
-    JournalConfig none = new JournalConfig(CONFIG.keptFor(), 0, 0, CONFIG.lease());
+    JobStoreConfig none = new JobStoreConfig(CONFIG.keptFor(), 0, 0, CONFIG.lease());
     List<JobId> deleted = new ArrayList<>();
     Retention retention =
         new Retention(

@@ -1,6 +1,6 @@
 package io.grapevine.storage.jobs;
 
-import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.JobStore;
 import io.grapevine.scheduler.SchedulerEvent;
 import java.time.Duration;
 import java.util.List;
@@ -9,8 +9,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import org.awaitility.Awaitility;
 
-/** Stands in for a scheduler, and only remembers what the journal tells it. */
-final class RecordingOwner implements JobJournal.Ownership {
+/** Stands in for a scheduler, and only remembers what the store tells it. */
+final class RecordingOwner implements JobStore.Ownership {
   private final List<SchedulerEvent> events = new CopyOnWriteArrayList<>();
 
   /** Waits for an event, and returns the first that matches. */

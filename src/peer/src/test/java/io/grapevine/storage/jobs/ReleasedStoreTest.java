@@ -50,17 +50,17 @@ class ReleasedStoreTest {
     }
 
     try (Database database = Database.open(DatabaseConfig.of(url));
-        SqlJobJournal journal = open(database)) {
-      assertThat(journal.result(JobSamples.job(1))).contains(RESULT);
-      assertThat(journal.history(JobSamples.job(5)))
+        SqlJobStore store = open(database)) {
+      assertThat(store.result(JobSamples.job(1))).contains(RESULT);
+      assertThat(store.history(JobSamples.job(5)))
           .containsSequence(StoredJobs.rewarded(5, RESULT, 7));
-      assertThat(storageOf(journal).queues().rewards(WorkRole.WORKER))
+      assertThat(storageOf(store).queues().rewards(WorkRole.WORKER))
           .isEqualTo(Map.of(JobSamples.peer(5), 7L));
-      assertThat(storageOf(journal).queues().all().values())
+      assertThat(storageOf(store).queues().all().values())
           .extracting(Queues.State::reward)
           .containsExactly(7L);
-      assertThat(journal.unfinished()).containsExactly(List.of(StoredJobs.submitted(2), award(2)));
-      assertThat(journal.payload(WAITING.job())).contains(WAITING.spec().payload());
+      assertThat(store.unfinished()).containsExactly(List.of(StoredJobs.submitted(2), award(2)));
+      assertThat(store.payload(WAITING.job())).contains(WAITING.spec().payload());
       assertThat(
               database
                   .reads()
@@ -68,8 +68,7 @@ class ReleasedStoreTest {
                   .query(Long.class)
                   .single())
           .isEqualTo(Lanes.of(WAITING.spec()));
-      assertThat(storageOf(journal).schedules().find(NIGHTLY).orElseThrow().definition())
-          .isNotNull();
+      assertThat(storageOf(store).schedules().find(NIGHTLY).orElseThrow().definition()).isNotNull();
     }
   }
 
@@ -77,7 +76,7 @@ class ReleasedStoreTest {
     return (JobEvent.Awarded) StoredJobs.success(number, RESULT).getFirst();
   }
 
-  private static SqlJobJournal open(Database database) {
+  private static SqlJobStore open(Database database) {
     return JobStores.open(
         database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.fixed(JobSamples.START));
   }
@@ -85,17 +84,17 @@ class ReleasedStoreTest {
   /** Fills the store with this URL, so that a new release can add a dump of its own. */
   public static void main(String... url) {
     try (Database database = Database.open(DatabaseConfig.of(url[0]));
-        SqlJobJournal journal = open(database)) {
-      journal.admit(StoredJobs.submitted(1), null, null).join();
+        SqlJobStore store = open(database)) {
+      store.admit(StoredJobs.submitted(1), null, null).join();
       for (JobEvent event : StoredJobs.success(1, RESULT)) {
-        journal.append(event, event instanceof JobEvent.Concluded ? RESULT : null).join();
+        store.append(event, event instanceof JobEvent.Concluded ? RESULT : null).join();
       }
-      storageOf(journal).queues().setReward(JobSamples.ECHO, 7);
-      journal.admit(StoredJobs.submitted(5), null, award(5)).join();
-      journal.appendAll(StoredJobs.rewarded(5, RESULT, 7), RESULT).join();
-      journal.admit(StoredJobs.submitted(2), null, award(2)).join();
-      journal.enqueue(WAITING, null).join();
-      storageOf(journal)
+      storageOf(store).queues().setReward(JobSamples.ECHO, 7);
+      store.admit(StoredJobs.submitted(5), null, award(5)).join();
+      store.appendAll(StoredJobs.rewarded(5, RESULT, 7), RESULT).join();
+      store.admit(StoredJobs.submitted(2), null, award(2)).join();
+      store.enqueue(WAITING, null).join();
+      storageOf(store)
           .schedules()
           .put(
               NIGHTLY,

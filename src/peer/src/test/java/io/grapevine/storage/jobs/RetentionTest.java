@@ -10,8 +10,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.CallbackStore;
-import io.grapevine.coordination.JobJournal;
-import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Content;
@@ -44,16 +44,16 @@ abstract class RetentionTest {
   static final Duration LEASE = Duration.ofSeconds(30);
   private static final Duration DAY = Duration.ofDays(1);
   private static final Duration PATIENCE = Duration.ofSeconds(60);
-  private static final JournalConfig KEEP_NONE =
-      new JournalConfig(Duration.ZERO, 20, 1 << 20, LEASE);
+  private static final JobStoreConfig KEEP_NONE =
+      new JobStoreConfig(Duration.ZERO, 20, 1 << 20, LEASE);
 
   Database database;
-  private SqlJobJournal journal;
+  private SqlJobStore store;
 
   @BeforeEach
   void open() {
     database = Database.open(DatabaseConfig.of(url()));
-    journal = JobStores.open(database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system());
+    store = JobStores.open(database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system());
   }
 
   abstract String url();
@@ -62,21 +62,21 @@ abstract class RetentionTest {
   void close() {
     // Nothing is open if the test was skipped for lack of PostgreSQL.
     if (database != null) {
-      journal.close();
+      store.close();
       database.close();
     }
   }
 
   @Test
   void oldestJobsBeyondTheNumberAreDeletedWithAllTheirRows() {
-    journal.admit(submitted(1, Map.of("a", "b")), null, null).join();
-    journal.append(refused(1), null).join();
+    store.admit(submitted(1, Map.of("a", "b")), null, null).join();
+    store.append(refused(1), null).join();
     finish(2, 250);
-    journal.admit(submitted(300), null, null).join();
-    assertThat(apply(new JournalConfig(LONG, 20, 1 << 20, LEASE))).hasSize(231).contains(job(1));
-    assertThat(journal.find(job(1))).as("also not remembered in memory").isEmpty();
-    assertThat(journal.find(job(251))).isPresent();
-    assertThat(journal.find(job(300))).as("unfinished jobs stay").isPresent();
+    store.admit(submitted(300), null, null).join();
+    assertThat(apply(new JobStoreConfig(LONG, 20, 1 << 20, LEASE))).hasSize(231).contains(job(1));
+    assertThat(store.find(job(1))).as("also not remembered in memory").isEmpty();
+    assertThat(store.find(job(251))).isPresent();
+    assertThat(store.find(job(300))).as("unfinished jobs stay").isPresent();
     assertThat(count("jobs")).isEqualTo(21).isEqualTo(count("submissions"));
     assertThat(count("job_labels")).isZero();
   }
@@ -84,8 +84,8 @@ abstract class RetentionTest {
   @Test
   void surplusKeysOfDeletedJobsGoOldestFirstButNeverWithinAnHour() {
     for (int number = 1; number <= 3; number++) {
-      journal
-          .admit(submitted(number), new JobJournal.Key("k" + number, Digest.of(new byte[1])), null)
+      store
+          .admit(submitted(number), new JobStore.Key("k" + number, Digest.of(new byte[1])), null)
           .join();
     }
     succeed(2);
@@ -121,47 +121,50 @@ abstract class RetentionTest {
   @Test
   void rewardsSurviveRetention() {
     Content result = JobSamples.content("done");
-    journal.admit(submitted(1), null, null).join();
-    journal.append(StoredJobs.success(1, result).getFirst(), null).join();
-    journal.appendAll(StoredJobs.rewarded(1, result, 5), result).join();
+    store.admit(submitted(1), null, null).join();
+    store.append(StoredJobs.success(1, result).getFirst(), null).join();
+    store.appendAll(StoredJobs.rewarded(1, result, 5), result).join();
 
     assertThat(apply(KEEP_NONE, after(LONG))).containsExactly(job(1));
-    assertThat(storageOf(journal).queues().rewards(WorkRole.WORKER))
+    assertThat(storageOf(store).queues().rewards(WorkRole.WORKER))
         .isEqualTo(Map.of(JobSamples.peer(1), 5L));
   }
 
   @Test
   void deadJobsAreCountedOnlyIfTheyAreDeletedBeforeTheirTime() {
     finish(1, 3);
-    retention(new JournalConfig(LONG, 1, 1 << 20, LEASE), DAY).apply();
+    retention(new JobStoreConfig(LONG, 1, 1 << 20, LEASE), DAY).apply();
     retention(KEEP_NONE, DAY).apply();
     assertThat(count("jobs")).isZero();
-    assertThat(journal.queue().deadJobsDeletedEarly()).isEqualTo(2);
+    assertThat(store.queue().deadJobsDeletedEarly()).isEqualTo(2);
   }
 
-  private Retention retention(JournalConfig config, Duration later) {
+  private Retention retention(JobStoreConfig config, Duration later) {
     return new Retention(
-        database, tables(), (QueueCounts) journal.queue(), config, after(later), journal::forget);
+        database,
+        tables(),
+        (QueueCounts) store.queue(),
+        config,
+        after(later),
+        store.storage.cache::remove);
   }
 
   @Test
   void batchWithAPendingCallbackStaysWithItsItemsAndDisplacesNoOtherJob() {
-    journal
-        .admit(StoredJobs.withCallback(StoredJobs.inBatch(1, 1), "http://a/"), null, null)
-        .join();
-    journal.admit(StoredJobs.inBatch(2, 1), null, null).join();
-    journal.append(refused(2), null).join();
-    journal.append(refused(1), null).join();
+    store.admit(StoredJobs.withCallback(StoredJobs.inBatch(1, 1), "http://a/"), null, null).join();
+    store.admit(StoredJobs.inBatch(2, 1), null, null).join();
+    store.append(refused(2), null).join();
+    store.append(refused(1), null).join();
     finish(3, 2);
-    JournalConfig oneJob = new JournalConfig(LONG, 1, 1 << 20, LEASE);
+    JobStoreConfig oneJob = new JobStoreConfig(LONG, 1, 1 << 20, LEASE);
     InstantSource muchLater = InstantSource.fixed(START.plus(LONG.multipliedBy(2)));
 
     assertThat(apply(oneJob)).containsExactly(job(3));
     assertThat(apply(oneJob, muchLater)).containsExactly(job(4));
 
     CallbackStore.Entry callback =
-        storageOf(journal).callbacks().pending(Set.of(), Set.of(), 1).getFirst();
-    storageOf(journal).callbacks().record(callback.with(callback.status().delivered()));
+        storageOf(store).callbacks().pending(Set.of(), Set.of(), 1).getFirst();
+    storageOf(store).callbacks().record(callback.with(callback.status().delivered()));
 
     assertThat(apply(oneJob, muchLater)).containsExactly(job(1));
     assertThat(count("callbacks")).isZero();
@@ -171,25 +174,25 @@ abstract class RetentionTest {
   void floodOfOneClientPushesOutOnlyItsOwnJobs() {
     for (int i = 1; i <= 10; i++) {
       submit(i, i <= 2 ? "ann" : "mallory");
-      journal.append(refused(i), null).join();
+      store.append(refused(i), null).join();
     }
     long each = submitted(1).spec().payload().size();
 
-    assertThat(apply(new JournalConfig(LONG, 8, 1 << 20, LEASE))).hasSize(2);
-    assertThat(apply(new JournalConfig(LONG, 8, 6 * each + 3, LEASE))).hasSize(2);
+    assertThat(apply(new JobStoreConfig(LONG, 8, 1 << 20, LEASE))).hasSize(2);
+    assertThat(apply(new JobStoreConfig(LONG, 8, 6 * each + 3, LEASE))).hasSize(2);
 
-    assertThat(journal.find(job(1))).isPresent();
-    assertThat(journal.find(job(2))).isPresent();
+    assertThat(store.find(job(1))).isPresent();
+    assertThat(store.find(job(2))).isPresent();
   }
 
   @Test
   void deadJobsOutliveSuccessesAndAreNotPushedOutByThem() {
     finish(1, 2);
     for (int i = 3; i <= 7; i++) {
-      journal.admit(submitted(i), null, null).join();
+      store.admit(submitted(i), null, null).join();
       succeed(i);
     }
-    JournalConfig config = new JournalConfig(DAY, DAY.multipliedBy(30), 2, 1 << 20, LEASE, true);
+    JobStoreConfig config = new JobStoreConfig(DAY, DAY.multipliedBy(30), 2, 1 << 20, LEASE, true);
 
     assertThat(apply(config)).containsExactly(job(3), job(4), job(5));
     assertThat(apply(config, after(DAY.multipliedBy(29)))).containsExactly(job(6), job(7));
@@ -198,46 +201,44 @@ abstract class RetentionTest {
 
   @Test
   void idempotencyKeyOutlivesItsJobForADayAndIsNotCountedAsAJob() {
-    JobJournal.Key key = new JobJournal.Key("k", Digest.of(new byte[] {1}));
-    journal.admit(submitted(1), key, null).join();
+    JobStore.Key key = new JobStore.Key("k", Digest.of(new byte[] {1}));
+    store.admit(submitted(1), key, null).join();
     succeed(1);
     assertThat(apply(KEEP_NONE, after(DAY.minusSeconds(1)))).containsExactly(job(1));
 
-    assertThat(journal.admit(submitted(2), key, null).join())
+    assertThat(store.admit(submitted(2), key, null).join())
         .isInstanceOfSatisfying(
             Submission.Repeated.class,
             again -> {
               assertThat(again.job().id()).isEqualTo(job(1));
               assertThat(again.job().status()).isEqualTo(JobStatus.SUCCEEDED);
             });
-    JobJournal.Key other = new JobJournal.Key("k", Digest.of(new byte[] {2}));
-    assertThat(journal.enqueue(submitted(2), other).join())
+    JobStore.Key other = new JobStore.Key("k", Digest.of(new byte[] {2}));
+    assertThat(store.enqueue(submitted(2), other).join())
         .isEqualTo(new Submission.KeyConflict(job(1)));
-    assertThat(journal.queue().keys("ada")).isOne();
-    assertThat(storageOf(journal).queues().all()).isEmpty();
-    assertThat(journal.queue().size("ada").jobs()).isZero();
+    assertThat(store.queue().keys("ada")).isOne();
+    assertThat(storageOf(store).queues().all()).isEmpty();
+    assertThat(store.queue().size("ada").jobs()).isZero();
 
     apply(KEEP_NONE, after(DAY.plusSeconds(1)));
     assertThat(count("job_keys")).isZero();
-    assertThat(journal.admit(submitted(2), key, null).join())
-        .isInstanceOf(Submission.Accepted.class);
+    assertThat(store.admit(submitted(2), key, null).join()).isInstanceOf(Submission.Accepted.class);
   }
 
   @Test
   void predecessorStaysUntilItsSuccessorHasHeardOfItsEnd() {
-    journal.admit(submitted(1), null, null).join();
-    journal.enqueue(successor(2, 1), null).join();
+    store.admit(submitted(1), null, null).join();
+    store.enqueue(successor(2, 1), null).join();
     succeed(1);
     assertThat(apply(KEEP_NONE, after(DAY))).isEmpty();
     database.writer().submit(batch -> tables().delete(batch, List.of(job(1)))).join();
     assertThat(count("jobs")).as("also if it was chosen before the successor came").isEqualTo(2);
 
-    journal.own(new RecordingOwner());
+    store.own(new RecordingOwner());
     await()
         .atMost(PATIENCE)
         .until(
-            () ->
-                journal.queue().waitOf(job(2)).orElseThrow().reason() == StoredQueue.Reason.WORKER);
+            () -> store.queue().waitOf(job(2)).orElseThrow().reason() == StoredQueue.Reason.WORKER);
     assertThat(apply(KEEP_NONE, after(DAY))).containsExactly(job(1));
   }
 
@@ -246,8 +247,8 @@ abstract class RetentionTest {
     finish(1, 1);
     apply(KEEP_NONE, after(DAY));
 
-    assertThatThrownBy(journal.enqueue(successor(2, 1), null)::join)
-        .hasCauseInstanceOf(JournalException.class);
+    assertThatThrownBy(store.enqueue(successor(2, 1), null)::join)
+        .hasCauseInstanceOf(StoreAccessException.class);
     assertThat(count("jobs") + count("job_predecessors")).isZero();
   }
 
@@ -262,7 +263,7 @@ abstract class RetentionTest {
   private void succeed(int number) {
     Content result = JobSamples.content("done");
     for (JobEvent event : StoredJobs.success(number, result)) {
-      journal.append(event, event instanceof JobEvent.Concluded ? result : null).join();
+      store.append(event, event instanceof JobEvent.Concluded ? result : null).join();
     }
   }
 
@@ -271,23 +272,23 @@ abstract class RetentionTest {
     submit(1, "ann");
     submit(2, "ann");
     submit(3, "bob");
-    journal.append(refused(1), null).join();
+    store.append(refused(1), null).join();
 
-    assertThat(journal.bytesStoredBy("ann")).isEqualTo(submitted(2).spec().payload().size());
+    assertThat(store.bytesStoredBy("ann")).isEqualTo(submitted(2).spec().payload().size());
   }
 
   private void submit(int number, String client) {
     JobEvent.Submitted plain = submitted(number);
     JobSpec spec = plain.spec();
     var own = new JobSpec(spec.id(), spec.type(), spec.payload(), spec.options(), null, client);
-    journal.admit(new JobEvent.Submitted(own.id(), START, own, StoredJobs.SELF), null, null).join();
+    store.admit(new JobEvent.Submitted(own.id(), START, own, StoredJobs.SELF), null, null).join();
   }
 
   @Test
   void jobsThatAreTooOldAreDeleted() {
     finish(1, 10);
     InstantSource later = InstantSource.fixed(START.plusSeconds(5).plus(LONG).plusNanos(1));
-    assertThat(apply(new JournalConfig(LONG, 20, 1 << 20, LEASE), later))
+    assertThat(apply(new JobStoreConfig(LONG, 20, 1 << 20, LEASE), later))
         .containsExactly(job(1), job(2), job(3), job(4), job(5));
   }
 
@@ -295,7 +296,7 @@ abstract class RetentionTest {
   void oldestJobsAreDeletedUntilTheRestIsSmallEnough() {
     finish(1, 9);
     long each = submitted(1).spec().payload().size();
-    assertThat(apply(new JournalConfig(LONG, 20, 4 * each, LEASE)))
+    assertThat(apply(new JobStoreConfig(LONG, 20, 4 * each, LEASE)))
         .containsExactly(job(1), job(2), job(3), job(4), job(5));
   }
 
@@ -305,23 +306,23 @@ abstract class RetentionTest {
     for (int number = 1; number <= 4; number++) {
       Content payload = Content.of("text/plain", new byte[number == 1 ? 10 : size]);
       JobSpec spec = submitted(number).spec().withPayload(payload);
-      journal
+      store
           .admit(new JobEvent.Submitted(spec.id(), START, spec, StoredJobs.SELF), null, null)
           .join();
     }
-    journal.append(refused(2), null).join();
+    store.append(refused(2), null).join();
     List.of(1, 3, 4).forEach(this::succeed);
-    JournalConfig onePayload = new JournalConfig(LONG, 20, size + 1_000, LEASE);
+    JobStoreConfig onePayload = new JobStoreConfig(LONG, 20, size + 1_000, LEASE);
 
     assertThat(apply(onePayload, after(DAY))).isEmpty();
     assertThat(apply(onePayload, after(DAY))).isEmpty();
 
     assertThat(List.of(1, 2, 3, 4))
-        .filteredOn(i -> journal.payload(job(i)).isEmpty())
+        .filteredOn(i -> store.payload(job(i)).isEmpty())
         .containsExactly(3);
-    journal.forget(job(3));
-    assertThat(journal.find(job(3))).isPresent();
-    assertThat(journal.result(job(3))).contains(JobSamples.content("done"));
+    store.storage.cache.remove(job(3));
+    assertThat(store.find(job(3))).isPresent();
+    assertThat(store.result(job(3))).contains(JobSamples.content("done"));
     assertThat(count("large_contents")).isEqualTo(size == 300_000 ? 2 : 0);
   }
 
@@ -331,11 +332,11 @@ abstract class RetentionTest {
     long each = submitted(100).spec().payload().size();
     long commits = database.writer().stats().groups();
 
-    assertThat(apply(new JournalConfig(LONG, 1_000, 100 * each, LEASE))).hasSize(100);
+    assertThat(apply(new JobStoreConfig(LONG, 1_000, 100 * each, LEASE))).hasSize(100);
 
     // Each portion takes one transaction that reads it, and one that deletes it.
     assertThat(database.writer().stats().groups() - commits).isLessThan(2 * 10);
-    assertThat(journal.queue().deadJobsDeletedEarly()).isEqualTo(100);
+    assertThat(store.queue().deadJobsDeletedEarly()).isEqualTo(100);
   }
 
   @Test
@@ -343,31 +344,31 @@ abstract class RetentionTest {
     batch(1, 150);
     finish(500, 3);
     InstantSource later = InstantSource.fixed(START.plus(LONG).plus(LONG));
-    assertThat(apply(new JournalConfig(LONG, 2, 1, LEASE), later))
+    assertThat(apply(new JobStoreConfig(LONG, 2, 1, LEASE), later))
         .containsExactly(job(500), job(501), job(502));
 
     assertThat(count("jobs")).isEqualTo(151);
-    assertThat(apply(new JournalConfig(LONG, 2, 1, LEASE), later)).isEmpty();
+    assertThat(apply(new JobStoreConfig(LONG, 2, 1, LEASE), later)).isEmpty();
   }
 
   @Test
   void batchWithItsItemsCountsAsOneJob() {
     batch(1, 50);
-    journal.append(refused(1), null).join();
+    store.append(refused(1), null).join();
     finish(500, 3);
-    assertThat(apply(new JournalConfig(LONG, 4, 1 << 20, LEASE))).isEmpty();
-    assertThat(apply(new JournalConfig(LONG, 3, 1 << 20, LEASE))).containsExactly(job(1));
+    assertThat(apply(new JobStoreConfig(LONG, 4, 1 << 20, LEASE))).isEmpty();
+    assertThat(apply(new JobStoreConfig(LONG, 3, 1 << 20, LEASE))).containsExactly(job(1));
   }
 
-  List<JobId> apply(JournalConfig config) {
+  List<JobId> apply(JobStoreConfig config) {
     return apply(config, InstantSource.fixed(START));
   }
 
-  private List<JobId> apply(JournalConfig config, InstantSource clock) {
+  private List<JobId> apply(JobStoreConfig config, InstantSource clock) {
     List<JobId> gone = new ArrayList<>();
-    new Retention(database, tables(), (QueueCounts) journal.queue(), config, clock, gone::add)
+    new Retention(database, tables(), (QueueCounts) store.queue(), config, clock, gone::add)
         .apply();
-    gone.forEach(journal::forget);
+    gone.forEach(store.storage.cache::remove);
     return gone;
   }
 
@@ -377,17 +378,17 @@ abstract class RetentionTest {
 
   /** A batch under way, with so many finished items. */
   private void batch(int number, int items) {
-    journal.admit(StoredJobs.inBatch(number, number), null, null).join();
+    store.admit(StoredJobs.inBatch(number, number), null, null).join();
     for (int item = number + 1; item <= number + items; item++) {
-      journal.admit(StoredJobs.inBatch(item, number), null, null).join();
-      journal.append(refused(item), null).join();
+      store.admit(StoredJobs.inBatch(item, number), null, null).join();
+      store.append(refused(item), null).join();
     }
   }
 
   private void finish(int first, int jobs) {
     for (int i = first; i < first + jobs; i++) {
-      journal.admit(submitted(i), null, null).join();
-      journal.append(refused(i), null).join();
+      store.admit(submitted(i), null, null).join();
+      store.append(refused(i), null).join();
     }
   }
 

@@ -28,12 +28,12 @@ class StoreReportsTest {
       @TempDir Path folder, CapturedOutput log) throws IOException {
     Path file = folder.resolve("store.db");
     try (Database database = Database.open(DatabaseConfig.of("jdbc:sqlite:" + file));
-        SqlJobJournal journal = open(database)) {
-      journal.admit(StoredJobs.submitted(1), null, null).join();
-      journal.append(StoredJobs.refused(1), null).join();
+        SqlJobStore store = open(database)) {
+      store.admit(StoredJobs.submitted(1), null, null).join();
+      store.append(StoredJobs.refused(1), null).join();
       SqliteFile.warnIfLeftBehind(file);
       assertThat(log).doesNotContain("The SQLite file");
-      journal.enqueue(StoredJobs.submitted(2), null).join();
+      store.enqueue(StoredJobs.submitted(2), null).join();
     }
     byte[] before = Files.readAllBytes(file);
 
@@ -54,17 +54,17 @@ class StoreReportsTest {
   void pauseIsReportedWhenItBeginsAndEnds(CapturedOutput log) {
     WorkType type = new WorkType("report");
     try (Database database = Database.open(DatabaseConfig.of(Database.MEMORY));
-        SqlJobJournal journal = open(database)) {
-      journal.own(new RecordingOwner());
-      storageOf(journal).queues().setPaused(type, true);
-      await().until(() -> journal.queue().paused().contains(type));
-      storageOf(journal).queues().setPaused(type, false);
-      await().until(() -> journal.queue().paused().isEmpty());
+        SqlJobStore store = open(database)) {
+      store.own(new RecordingOwner());
+      storageOf(store).queues().setPaused(type, true);
+      await().until(() -> store.queue().paused().contains(type));
+      storageOf(store).queues().setPaused(type, false);
+      await().until(() -> store.queue().paused().isEmpty());
     }
     assertThat(log).containsOnlyOnce("report is paused").containsOnlyOnce("report is resumed");
   }
 
-  private static SqlJobJournal open(Database database) {
+  private static SqlJobStore open(Database database) {
     return JobStores.open(database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system());
   }
 }

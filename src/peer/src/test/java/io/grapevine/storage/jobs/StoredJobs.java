@@ -8,7 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.JobQuery;
-import io.grapevine.coordination.journal.Success;
+import io.grapevine.coordination.store.Success;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
@@ -41,8 +41,8 @@ import org.jspecify.annotations.Nullable;
 /** Jobs and events for tests of the store. */
 public final class StoredJobs {
   public static final PeerId SELF = peer(1_000);
-  public static final JournalConfig CONFIG =
-      new JournalConfig(Duration.ofDays(99_999), 1_000, 1 << 20, Duration.ofSeconds(30));
+  public static final JobStoreConfig CONFIG =
+      new JobStoreConfig(Duration.ofDays(99_999), 1_000, 1 << 20, Duration.ofSeconds(30));
 
   private StoredJobs() {}
 

@@ -64,7 +64,7 @@ abstract class StoredQueueContract {
   private final UnreliableConnections unreliable = new UnreliableConnections();
   private final RecordingOwner owner = new RecordingOwner();
   private Database database;
-  private SqlJobJournal journal;
+  private SqlJobStore store;
 
   /** The address of a database that is empty. */
   abstract String url();
@@ -72,32 +72,32 @@ abstract class StoredQueueContract {
   @BeforeEach
   void open() {
     database = Database.open(DatabaseConfig.of(url()), unreliable::around);
-    journal = JobStores.open(database, SELF, StoredJobs.CONFIG, InstantSource.system());
+    store = JobStores.open(database, SELF, StoredJobs.CONFIG, InstantSource.system());
   }
 
   @AfterEach
   void close() {
     // Nothing is open if the test was skipped for lack of PostgreSQL.
     if (database != null) {
-      journal.close();
+      store.close();
       database.close();
     }
   }
 
   @Test
   void claimGetsTheFirstJobsOfItsLaneAndAJobThatReturnsKeepsItsPlace() {
-    journal.own(owner);
+    store.own(owner);
     for (int number = 1; number <= 3; number++) {
-      journal.enqueue(submitted(number), null).join();
+      store.enqueue(submitted(number), null).join();
     }
-    journal.enqueue(submitted(4, "bob", options -> options), null).join();
+    store.enqueue(submitted(4, "bob", options -> options), null).join();
 
-    journal.claim(StoredJobs.claimWithoutAwards(Lanes.of(submitted(1).spec()), 2));
+    store.claim(StoredJobs.claimWithoutAwards(Lanes.of(submitted(1).spec()), 2));
     assertThat(ids(owner.await(Claimed.class, it -> it.rest() == Rest.MORE)))
         .containsExactly(job(1), job(2));
 
-    journal.giveBack(job(1), Duration.ZERO).join();
-    journal.claim(StoredJobs.claimWithoutAwards(Lanes.of(submitted(1).spec()), 9));
+    store.giveBack(job(1), Duration.ZERO).join();
+    store.claim(StoredJobs.claimWithoutAwards(Lanes.of(submitted(1).spec()), 9));
     assertThat(ids(owner.await(Claimed.class, it -> it.rest() == Rest.NONE)))
         .containsExactly(job(1), job(3));
   }
@@ -105,9 +105,9 @@ abstract class StoredQueueContract {
   @Test
   void jobThatEntersALaneAheadOfItsCursorIsFirstAfterTheNextScan() {
     long lane = Lanes.of(submitted(1).spec());
-    IntStream.rangeClosed(1, 4).forEach(number -> journal.enqueue(submitted(number), null).join());
-    journal.own(owner);
-    journal.claim(StoredJobs.claim(lane, 1));
+    IntStream.rangeClosed(1, 4).forEach(number -> store.enqueue(submitted(number), null).join());
+    store.own(owner);
+    store.claim(StoredJobs.claim(lane, 1));
     owner.await(Claimed.class, _ -> true);
 
     database
@@ -115,7 +115,7 @@ abstract class StoredQueueContract {
         .submit(rows -> rows.execute("UPDATE jobs SET due_at = 0 WHERE id = ?", Columns.id(job(4))))
         .join();
     owner.await(LanesSeen.class, it -> it.lanes().getFirst().first().id().equals(job(4)));
-    journal.claim(StoredJobs.claim(lane, 2));
+    store.claim(StoredJobs.claim(lane, 2));
 
     assertThat(ids(owner.await(Claimed.class, it -> it.jobs().size() == 2)))
         .containsExactly(job(4), job(2));
@@ -124,16 +124,16 @@ abstract class StoredQueueContract {
   @Test
   void claimThatReachesTheEndOfItsLaneReportsAJobAheadOfItsCursor() {
     long lane = Lanes.of(submitted(1).spec());
-    IntStream.rangeClosed(1, 3).forEach(number -> journal.enqueue(submitted(number), null).join());
-    journal.own(owner);
-    journal.claim(StoredJobs.claim(lane, 1));
+    IntStream.rangeClosed(1, 3).forEach(number -> store.enqueue(submitted(number), null).join());
+    store.own(owner);
+    store.claim(StoredJobs.claim(lane, 1));
     Claimed first = owner.await(Claimed.class, _ -> true);
 
     database
         .writer()
         .submit(rows -> rows.execute("UPDATE jobs SET due_at = 0 WHERE id = ?", Columns.id(job(3))))
         .join();
-    journal.claim(StoredJobs.claim(lane, 1));
+    store.claim(StoredJobs.claim(lane, 1));
 
     assertThat(owner.await(Claimed.class, it -> !it.equals(first)).rest()).isEqualTo(Rest.MORE);
   }
@@ -144,48 +144,48 @@ abstract class StoredQueueContract {
 
   @Test
   void claimWhoseCommitIsRepeatedLeavesNoJobBehind() {
-    journal.enqueue(submitted(1), null).join();
-    journal.own(owner);
+    store.enqueue(submitted(1), null).join();
+    store.own(owner);
     owner.await(LanesSeen.class, _ -> true);
 
     unreliable.breakNext(Fault.AFTER, 1);
-    journal.claim(StoredJobs.claim(Lanes.of(submitted(1).spec()), 1));
+    store.claim(StoredJobs.claim(Lanes.of(submitted(1).spec()), 1));
 
-    await().atMost(Duration.ofSeconds(30)).until(() -> journal.isClaimed(job(1)));
+    await().atMost(Duration.ofSeconds(30)).until(() -> store.isClaimed(job(1)));
   }
 
   @Test
   void rowThatTheMemoryLacksContinuesAfterALostConnection() {
-    journal.own(owner);
-    journal.admit(submitted(1), null, null).join();
+    store.own(owner);
+    store.admit(submitted(1), null, null).join();
     String history = database.reads().sql("SELECT history FROM jobs").query(String.class).single();
-    journal.append(refused(1), null).join();
+    store.append(refused(1), null).join();
 
     failOver(
         "UPDATE jobs SET status = 'QUEUED', outcome = NULL, finished_at = NULL, history = ?",
         history);
 
     assertThat(owner.await(Recovered.class, _ -> true).history()).containsExactly(submitted(1));
-    assertThat(journal.find(job(1)).orElseThrow().status()).isEqualTo(JobStatus.QUEUED);
-    journal.append(refused(1), null).join();
+    assertThat(store.find(job(1)).orElseThrow().status()).isEqualTo(JobStatus.QUEUED);
+    store.append(refused(1), null).join();
   }
 
   @Test
   void jobsThatTheStoreLacksAreGoneAfterALostConnection() {
-    journal.own(owner);
+    store.own(owner);
     for (int number = 1; number <= 3; number++) {
-      journal.admit(submitted(number), null, null).join();
+      store.admit(submitted(number), null, null).join();
     }
-    journal.append(refused(3), null).join();
+    store.append(refused(3), null).join();
 
     failOver("DELETE FROM jobs WHERE id > ?", Columns.id(job(1)));
 
     assertThat(owner.await(Disowned.class, _ -> true).jobs()).containsExactly(job(2));
     // The scheduler reads the histories of the jobs that it has suspended.
-    assertThat(journal.unfinished(job(2)::equals)).isEmpty();
-    assertThat(journal.find(job(2))).isEmpty();
-    assertThat(journal.find(job(3))).isEmpty();
-    journal.append(refused(1), null).join();
+    assertThat(store.unfinished(job(2)::equals)).isEmpty();
+    assertThat(store.find(job(2))).isEmpty();
+    assertThat(store.find(job(3))).isEmpty();
+    store.append(refused(1), null).join();
   }
 
   /** Takes commits back, as a standby that has missed them does, and breaks the connection. */
@@ -206,7 +206,7 @@ abstract class StoredQueueContract {
             .mapToObj(i -> submitted(i, "client " + i, options -> options))
             .toList();
     Stream.concat(crowd.stream(), others.stream())
-        .map(job -> journal.enqueue(job, null))
+        .map(job -> store.enqueue(job, null))
         .toList()
         .forEach(CompletableFuture::join);
     LaneScan scan =
@@ -230,7 +230,7 @@ abstract class StoredQueueContract {
         IntStream.rangeClosed(2, 451)
             .mapToObj(i -> submitted(i, "ada", options -> options.workers(Set.of(peer(i)))))
             .toList();
-    journal.enqueueAll(pinned, List.of()).join();
+    store.enqueueAll(pinned, List.of()).join();
     enqueue(1);
     JobTables tables = new JobTables(SELF, database, InstantSource.system());
     LaneScan scan = new LaneScan(tables, database.reads(), new LaneCursors());
@@ -254,29 +254,29 @@ abstract class StoredQueueContract {
   void resultBecomesAWaitingPayloadThatOutlivesItsJob(int size, boolean endsFirst) {
     Content result = Content.of("image/png", "x".repeat(size).getBytes(UTF_8));
     JobEvent.Submitted chained = submitted(2, "ada", options -> options.payloadFrom(job(1)));
-    journal.own(owner);
-    journal.admit(submitted(1), null, null).join();
+    store.own(owner);
+    store.admit(submitted(1), null, null).join();
     Runnable end =
         () ->
             StoredJobs.success(1, result)
                 .forEach(
                     event ->
-                        journal
+                        store
                             .append(event, event instanceof JobEvent.Concluded ? result : null)
                             .join());
-    Runnable submit = () -> journal.enqueue(chained, null).join();
+    Runnable submit = () -> store.enqueue(chained, null).join();
 
     (endsFirst ? List.of(end, submit) : List.of(submit, end)).forEach(Runnable::run);
     owner.await(LanesSeen.class, it -> !it.lanes().isEmpty());
     delete(1);
 
-    await().atMost(Duration.ofSeconds(90)).until(() -> journal.queue().size("ada").bytes() == size);
-    journal.claim(StoredJobs.claimWithoutAwards(Lanes.of(chained.spec().withPayload(result)), 1));
+    await().atMost(Duration.ofSeconds(90)).until(() -> store.queue().size("ada").bytes() == size);
+    store.claim(StoredJobs.claimWithoutAwards(Lanes.of(chained.spec().withPayload(result)), 1));
     Content payload =
         Job.of(owner.await(Claimed.class, _ -> true).jobs().getFirst().history()).spec().payload();
     assertThat(payload.from(result.bytes())).isEqualTo(result);
     assertThat(payload.bytes().array()).isEqualTo(result.bytes().array());
-    journal.append(refused(2), null).join();
+    store.append(refused(2), null).join();
     delete(2);
     assertThat(count("jobs") + count("large_contents")).isZero();
   }
@@ -284,8 +284,8 @@ abstract class StoredQueueContract {
   @Test
   void successorsAreFreedInPortions() {
     int successors = 600;
-    journal.admit(submitted(1), null, null).join();
-    journal
+    store.admit(submitted(1), null, null).join();
+    store
         .enqueueAll(
             IntStream.range(0, successors)
                 .mapToObj(i -> submitted(2 + i, "ada", options -> options.after(List.of(job(1)))))
@@ -294,7 +294,7 @@ abstract class StoredQueueContract {
         .join();
     Content result = Content.of("text/plain", new byte[1]);
     for (JobEvent event : StoredJobs.success(1, result)) {
-      journal.append(event, event instanceof JobEvent.Concluded ? result : null).join();
+      store.append(event, event instanceof JobEvent.Concluded ? result : null).join();
     }
 
     assertThat(promote()).as("another pass has to follow").isTrue();
@@ -319,19 +319,18 @@ abstract class StoredQueueContract {
     Content result = JobSamples.content("done");
     // The first job is done twice, so that its worker has two rewards.
     for (int number : List.of(1, 2, 1)) {
-      journal.admit(submitted(number), null, null).join();
-      journal.append(StoredJobs.success(number, result).getFirst(), null).join();
+      store.admit(submitted(number), null, null).join();
+      store.append(StoredJobs.success(number, result).getFirst(), null).join();
       unreliable.breakNext(fault, 1);
-      journal.appendAll(StoredJobs.rewarded(number, result, 5), result).join();
+      store.appendAll(StoredJobs.rewarded(number, result, 5), result).join();
       delete(number);
-      journal.forget(job(number));
+      store.storage.cache.remove(job(number));
     }
 
     assertThat(count("jobs")).isZero();
-    assertThat(storageOf(journal).queues().rewards(WorkRole.WORKER))
+    assertThat(storageOf(store).queues().rewards(WorkRole.WORKER))
         .isEqualTo(Map.of(peer(1), 10L, peer(2), 5L));
-    assertThat(storageOf(journal).queues().rewards(WorkRole.REQUESTER))
-        .isEqualTo(Map.of(SELF, 15L));
+    assertThat(storageOf(store).queues().rewards(WorkRole.REQUESTER)).isEqualTo(Map.of(SELF, 15L));
   }
 
   @Test
@@ -349,11 +348,11 @@ abstract class StoredQueueContract {
 
   @Test
   void unfinishedAmongLeavesOutFinishedAndUnknownJobs() {
-    journal.enqueue(submitted(1), null).join();
-    journal.admit(submitted(2), null, null).join();
-    journal.append(refused(2), null).join();
+    store.enqueue(submitted(1), null).join();
+    store.admit(submitted(2), null, null).join();
+    store.append(refused(2), null).join();
 
-    assertThat(journal.unfinishedAmong(List.of(job(1), job(2), job(3)))).containsExactly(job(1));
+    assertThat(store.unfinishedAmong(List.of(job(1), job(2), job(3)))).containsExactly(job(1));
   }
 
   @Test
@@ -373,8 +372,8 @@ abstract class StoredQueueContract {
 
     assertThat(claim(2).rest()).isEqualTo(Rest.MORE);
 
-    assertThat(journal.history(job(2))).hasSize(2).last().isInstanceOf(JobEvent.Awarded.class);
-    assertThat(Stream.of(1, 2, 3).map(number -> journal.find(job(number)).orElseThrow().worker()))
+    assertThat(store.history(job(2))).hasSize(2).last().isInstanceOf(JobEvent.Awarded.class);
+    assertThat(Stream.of(1, 2, 3).map(number -> store.find(job(number)).orElseThrow().worker()))
         .containsExactly(peer(1), peer(2), null);
     assertThat(count("jobs WHERE status = 'DIALING' AND owner = '" + SELF + "'")).isEqualTo(2);
   }
@@ -382,19 +381,19 @@ abstract class StoredQueueContract {
   @Test
   void claimTakesNothingFromAPausedQueue() {
     enqueue(1);
-    storageOf(journal).queues().setPaused(ECHO, true);
+    storageOf(store).queues().setPaused(ECHO, true);
 
     assertThat(claim(1).rest()).isEqualTo(Rest.LIMITED);
 
-    assertThat(journal.history(job(1))).hasSize(1);
-    storageOf(journal).queues().setPaused(ECHO, false);
+    assertThat(store.history(job(1))).hasSize(1);
+    storageOf(store).queues().setPaused(ECHO, false);
     assertThat(awarded(claim(1))).containsExactly(job(1));
   }
 
   @Test
   void claimAwardsAsManyJobsAsTheRateAllows() {
     enqueue(1, 2, 3, 4);
-    storageOf(journal).queues().setRateLimit(ECHO, new Queues.Rate(3, Duration.ofHours(1)));
+    storageOf(store).queues().setRateLimit(ECHO, new Queues.Rate(3, Duration.ofHours(1)));
     assertThat(awarded(claim(1))).containsExactly(job(1));
 
     LaneClaim.Result result = claim(3);
@@ -425,18 +424,18 @@ abstract class StoredQueueContract {
   void claimLeavesTheAwardOfARetryToTheScheduler() {
     var award = (JobEvent.Awarded) StoredJobs.success(2, JobSamples.content("done")).getFirst();
     enqueue(1);
-    journal.admit(submitted(2), null, award).join();
-    journal
+    store.admit(submitted(2), null, award).join();
+    store
         .append(
             new JobEvent.AttemptEnded(
                 job(2), START, award.attempt(), AttemptEnd.WORK_FAILED, "", null),
             null)
         .join();
-    journal.giveBack(job(2), Duration.ZERO).join();
+    store.giveBack(job(2), Duration.ZERO).join();
     enqueue(3);
 
     assertAwardsEndAtTheSecondJob();
-    assertThat(journal.find(job(2)).orElseThrow().attempts()).hasSize(1);
+    assertThat(store.find(job(2)).orElseThrow().attempts()).hasSize(1);
   }
 
   /** The third job is claimed without an award too, so that it cannot overtake the second. */
@@ -445,19 +444,19 @@ abstract class StoredQueueContract {
     assertThat(result.jobs()).map(it -> it.row().id()).containsExactly(job(1), job(2), job(3));
     assertThat(awarded(result)).containsExactly(job(1));
     assertThat(count("jobs WHERE owner IS NOT NULL AND waits_for IS NULL")).isEqualTo(3);
-    assertThat(journal.history(job(3))).hasSize(1);
+    assertThat(store.history(job(3))).hasSize(1);
   }
 
   @Test
   void claimEndsADamagedJobAndDeliversTheOthers() {
     enqueue(1, 2, 3);
     change(2, "history = 'damaged'");
-    journal.own(owner);
+    store.own(owner);
 
-    journal.claim(StoredJobs.claim(LANE, 3));
+    store.claim(StoredJobs.claim(LANE, 3));
 
     assertThat(ids(owner.await(Claimed.class, _ -> true))).contains(job(1), job(3));
-    assertThat(journal.find(job(2)).orElseThrow().status()).isEqualTo(JobStatus.FAILED);
+    assertThat(store.find(job(2)).orElseThrow().status()).isEqualTo(JobStatus.FAILED);
   }
 
   @Test
@@ -471,9 +470,7 @@ abstract class StoredQueueContract {
   }
 
   private Submission enqueueUnique(int number) {
-    return journal
-        .enqueue(submitted(number, "ada", options -> options.uniqueKey("u")), null)
-        .join();
+    return store.enqueue(submitted(number, "ada", options -> options.uniqueKey("u")), null).join();
   }
 
   @ParameterizedTest
@@ -484,11 +481,11 @@ abstract class StoredQueueContract {
     unreliable.breakNext(fault, 1);
     claim(1);
 
-    assertThat(journal.history(job(1))).hasSize(2).last().isInstanceOf(JobEvent.Awarded.class);
+    assertThat(store.history(job(1))).hasSize(2).last().isInstanceOf(JobEvent.Awarded.class);
   }
 
   private void enqueue(int... numbers) {
-    IntStream.of(numbers).forEach(number -> journal.enqueue(submitted(number), null).join());
+    IntStream.of(numbers).forEach(number -> store.enqueue(submitted(number), null).join());
   }
 
   private void change(int number, String assignment) {
@@ -500,12 +497,12 @@ abstract class StoredQueueContract {
     return run(StoredJobs.claim(LANE, jobs));
   }
 
-  /** Runs only the transaction of a claim, so that no task of the journal competes for the jobs. */
+  /** Runs only the transaction of a claim, so that no task of the store competes for the jobs. */
   private LaneClaim.Result run(Claim claim) {
     JobTables tables = new JobTables(SELF, database, InstantSource.system());
     var lane =
         new LaneClaim(
-            tables, (SqlQueues) storageOf(journal).queues(), claim, LaneCursors.Place.START);
+            tables, (SqlQueues) storageOf(store).queues(), claim, LaneCursors.Place.START);
     return database.writer().call(batch -> lane.run(batch, begin)).join();
   }
 
@@ -518,7 +515,7 @@ abstract class StoredQueueContract {
 
   @Test
   void logThatIsSentAgainIsStoredOnceAndDeletedWithItsJob() {
-    journal.admit(submitted(1), null, null).join();
+    store.admit(submitted(1), null, null).join();
     log(1, "a");
     log(2, "b");
     log(3, "abc");
@@ -526,8 +523,8 @@ abstract class StoredQueueContract {
 
     assertThat(logAfter(0)).isEqualTo("abcd");
     assertThat(logAfter(2)).isEqualTo("cd");
-    assertThat(journal.logs().read(new AttemptId(job(1), 2), 0)).isEmpty();
-    journal.append(refused(1), null).join();
+    assertThat(store.logs().read(new AttemptId(job(1), 2), 0)).isEmpty();
+    store.append(refused(1), null).join();
     delete(1);
     log(5, "e");
     assertThat(count("job_logs")).isZero();
@@ -535,7 +532,7 @@ abstract class StoredQueueContract {
 
   @Test
   void logKeepsOnlyItsEndWhateverPositionsAWorkerClaims() {
-    journal.admit(submitted(1), null, null).join();
+    store.admit(submitted(1), null, null).join();
     String text = "€".repeat(10_000);
 
     IntStream.rangeClosed(1, 9).forEach(number -> log(30_000L * number, text));
@@ -548,14 +545,14 @@ abstract class StoredQueueContract {
   }
 
   private void log(long end, String text) {
-    journal
+    store
         .logs()
         .append(new AttemptId(job(1), 1), new LogPiece(end, Bytes.wrap(text.getBytes(UTF_8))));
     database.writer().submit(_ -> {}).join();
   }
 
   private String logAfter(long position) {
-    return journal.logs().read(new AttemptId(job(1), 1), position).orElseThrow().text().text();
+    return store.logs().read(new AttemptId(job(1), 1), position).orElseThrow().text().text();
   }
 
   private void delete(int number) {
@@ -575,9 +572,9 @@ abstract class StoredQueueContract {
   @ParameterizedTest
   @EnumSource
   void callbackWhoseClaimIsCommittedAgainSpendsOneAttempt(Fault fault) {
-    journal.admit(StoredJobs.withCallback(submitted(1), "https://a.example"), null, null).join();
-    journal.append(refused(1), null).join();
-    CallbackStore callbacks = storageOf(journal).callbacks();
+    store.admit(StoredJobs.withCallback(submitted(1), "https://a.example"), null, null).join();
+    store.append(refused(1), null).join();
+    CallbackStore callbacks = storageOf(store).callbacks();
     CallbackStore.Entry due = callbacks.pending(Set.of(), Set.of(), 1).getFirst();
     var attempt = due.with(due.status().attempted(Instant.EPOCH, Instant.EPOCH.plusSeconds(30)));
 

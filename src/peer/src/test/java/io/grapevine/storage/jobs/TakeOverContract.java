@@ -11,8 +11,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.CallbackStore;
-import io.grapevine.coordination.JobJournal;
-import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
@@ -43,26 +43,26 @@ abstract class TakeOverContract {
   /** A connection of one more requester to the one database of this test. */
   abstract Database database();
 
-  private SqlJobJournal requester(int number) {
+  private SqlJobStore requester(int number) {
     Database database = database();
-    JournalConfig config = new JournalConfig(Duration.ofDays(9_999), 1_000, 1 << 20, LEASE);
-    SqlJobJournal journal = JobStores.open(database, peer(number), config, InstantSource.system());
-    opened.add(journal);
-    return journal;
+    JobStoreConfig config = new JobStoreConfig(Duration.ofDays(9_999), 1_000, 1 << 20, LEASE);
+    SqlJobStore store = JobStores.open(database, peer(number), config, InstantSource.system());
+    opened.add(store);
+    return store;
   }
 
   @AfterEach
   void closeAll() throws Exception {
-    for (AutoCloseable journal : opened) {
-      journal.close();
+    for (AutoCloseable store : opened) {
+      store.close();
     }
   }
 
   @Test
   void callbackIsLeftToItsLivingRequesterAndThenClaimedByOneOther() {
-    JournalConfig longLease =
-        new JournalConfig(Duration.ofDays(9_999), 9, 1 << 20, Duration.ofHours(1));
-    SqlJobJournal owner = JobStores.open(database(), peer(1), longLease, InstantSource.system());
+    JobStoreConfig longLease =
+        new JobStoreConfig(Duration.ofDays(9_999), 9, 1 << 20, Duration.ofHours(1));
+    SqlJobStore owner = JobStores.open(database(), peer(1), longLease, InstantSource.system());
     storageOf(owner).callbacks().onAdded(() -> {});
     owner
         .admit(StoredJobs.withCallback(submitted(1), "https://A.example:8/x?y"), null, null)
@@ -88,7 +88,7 @@ abstract class TakeOverContract {
 
   @Test
   void callbackOfARequesterThatSendsNoneIsLeftToTheOthersAtOnce() {
-    SqlJobJournal embedded = requester(1);
+    SqlJobStore embedded = requester(1);
     embedded.admit(StoredJobs.withCallback(submitted(1), "https://a.example"), null, null).join();
     embedded.append(refused(1), null).join();
 
@@ -101,7 +101,7 @@ abstract class TakeOverContract {
 
   @Test
   void jobOfADeadRequesterIsTakenOverOnce() {
-    SqlJobJournal gone = requester(1);
+    SqlJobStore gone = requester(1);
     for (int i = 1; i <= 20; i++) {
       gone.admit(submitted(i), null, null).join();
     }
@@ -110,7 +110,7 @@ abstract class TakeOverContract {
     gone.append(refused(20), null).join();
     Successor one = new Successor();
     Successor other = new Successor();
-    SqlJobJournal first = requester(2);
+    SqlJobStore first = requester(2);
     first.own(one);
     requester(3).own(other);
     await()
@@ -147,31 +147,31 @@ abstract class TakeOverContract {
 
   @Test
   void fencedRequesterCannotWriteUntilItHasANewLease() {
-    SqlJobJournal slow = requester(1);
+    SqlJobStore slow = requester(1);
     slow.admit(submitted(1), null, null).join();
     Successor successor = new Successor();
-    SqlJobJournal quick = requester(2);
+    SqlJobStore quick = requester(2);
     quick.own(successor);
     await().atMost(PATIENCE).until(() -> successor.jobs().contains(job(1)));
     assertThatThrownBy(() -> slow.append(refused(1), null).join())
-        .hasCauseInstanceOf(JournalException.class);
+        .hasCauseInstanceOf(StoreAccessException.class);
     assertThat(slow.health().works()).isFalse();
     assertThatThrownBy(() -> slow.admit(submitted(2), null, null).join())
-        .hasCauseInstanceOf(JournalException.class);
+        .hasCauseInstanceOf(StoreAccessException.class);
     Successor returned = new Successor();
     slow.own(returned);
     await().atMost(PATIENCE).until(() -> returned.regained.get() == 1);
     assertThat(returned.lost.get()).isEqualTo(1);
     assertThat(slow.unfinished()).isEmpty();
     slow.admit(submitted(3), null, null).join();
-    assertThat(slow.health()).isEqualTo(JobJournal.Health.FINE);
+    assertThat(slow.health()).isEqualTo(JobStore.Health.FINE);
     quick.append(refused(1), null).join();
     assertThat(slow.find(job(1)).orElseThrow().status()).isEqualTo(JobStatus.REFUSED);
   }
 
   @Test
   void jobsOfALivingRequesterAreNotTakenOver() {
-    SqlJobJournal living = requester(1);
+    SqlJobStore living = requester(1);
     Successor self = new Successor();
     living.own(self);
     living.admit(submitted(1), null, null).join();
@@ -185,18 +185,18 @@ abstract class TakeOverContract {
 
   @Test
   void restartedRequesterKeepsItsJobsAndFencesItsFormerProcess() {
-    SqlJobJournal former = requester(1);
+    SqlJobStore former = requester(1);
     former.admit(submitted(1), null, null).join();
-    SqlJobJournal restarted = requester(1);
+    SqlJobStore restarted = requester(1);
     assertThat(restarted.unfinished()).containsExactly(List.of(submitted(1)));
     assertThatThrownBy(() -> former.append(refused(1), null).join())
-        .hasCauseInstanceOf(JournalException.class);
+        .hasCauseInstanceOf(StoreAccessException.class);
     restarted.append(refused(1), null).join();
   }
 
   @Test
   void awardIsNotStoredAfterAnotherRequesterHasAcceptedACancellation() {
-    SqlJobJournal owner = requester(1);
+    SqlJobStore owner = requester(1);
     owner.admit(submitted(1), null, null).join();
     owner.admit(submitted(2), null, null).join();
     var cancellation = new SchedulerEvent.CancelRequested(job(1), "not needed");
@@ -205,7 +205,7 @@ abstract class TakeOverContract {
     var late = owner.append(award(1), null);
     owner.append(award(2), null).join();
 
-    assertThatThrownBy(late::join).hasCauseInstanceOf(JournalException.class);
+    assertThatThrownBy(late::join).hasCauseInstanceOf(StoreAccessException.class);
     assertThat(owner.unfinished())
         .containsExactly(List.of(submitted(1)), List.of(submitted(2), award(2)));
     assertThat(owner.cancellations()).containsExactly(cancellation);
@@ -217,11 +217,11 @@ abstract class TakeOverContract {
 
   @Test
   void stoppedRequesterIsDeletedAfterItsJobsWereTakenOver() {
-    SqlJobJournal stopped = requester(1);
+    SqlJobStore stopped = requester(1);
     stopped.admit(submitted(1), null, null).join();
     stopped.close();
     Successor successor = new Successor();
-    SqlJobJournal staying = requester(2);
+    SqlJobStore staying = requester(2);
     staying.own(successor);
 
     var owners =
@@ -245,7 +245,7 @@ abstract class TakeOverContract {
 
   @Test
   void leaseIsRenewedDuringALongTakeOver() {
-    SqlJobJournal gone = requester(1);
+    SqlJobStore gone = requester(1);
     for (int i = 1; i <= 40; i++) {
       gone.admit(submitted(i), null, null).join();
     }
@@ -267,7 +267,7 @@ abstract class TakeOverContract {
   }
 
   /** Remembers what befell. */
-  private static class Successor implements JobJournal.Ownership {
+  private static class Successor implements JobStore.Ownership {
     final List<List<JobEvent>> histories = new CopyOnWriteArrayList<>();
     final AtomicInteger lost = new AtomicInteger();
     final AtomicInteger regained = new AtomicInteger();

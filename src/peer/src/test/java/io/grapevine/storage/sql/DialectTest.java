@@ -85,8 +85,8 @@ class DialectTest {
   @ValueSource(
       strings = {"08006", "28P01", "28000", "3D000", "53300", "57P03", "58030", "25006", "25P03"})
   void serverThatRefusesConnectionsIsAway(String state) {
-    assertThat(Dialect.POSTGRESQL.trouble(new SQLException("no", state)))
-        .isEqualTo(Dialect.Trouble.AWAY);
+    assertThat(Dialect.POSTGRESQL.classify(new SQLException("no", state)))
+        .isEqualTo(Dialect.FailureKind.UNAVAILABLE);
   }
 
   @ParameterizedTest

@@ -93,7 +93,7 @@ class PostgresStartFailureTest {
 
     assertThatThrownBy(() -> Database.open(DatabaseConfig.of(url, user, null)).close())
         .hasMessageContainingAll("permission denied", "for " + denied, "Grant the user")
-        .isInstanceOfSatisfying(StoreException.class, it -> assertThat(it.mayPass()).isFalse());
+        .isInstanceOfSatisfying(StoreException.class, it -> assertThat(it.isTransient()).isFalse());
   }
 
   @Test

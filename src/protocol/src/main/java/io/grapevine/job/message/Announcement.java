@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param workTypes what the peer does at the moment; empty for a peer without a worker
  * @param load absent for a peer without a worker
  * @param version of its software
- * @param variants of the work types that the peer serves at the moment, at most {@value
- *     Variant#MAX_COUNT}
+ * @param subtypes of the work types that the peer serves at the moment, at most {@value
+ *     Subtype#MAX_COUNT}
  * @param attributes of the machine, such as its processors and its memory
  * @param interval the mean time between its announcements, see {@link #intervalAmong}
  * @param pausedFor the rest of the time for which its owner has paused it; zero if it is not paused
@@ -36,7 +36,7 @@ public record Announcement(
     SortedSet<WorkType> workTypes,
     @Nullable Load load,
     String version,
-    List<Variant> variants,
+    List<Subtype> subtypes,
     Attributes attributes,
     Duration interval,
     Duration pausedFor,
@@ -63,7 +63,7 @@ public record Announcement(
   /** Copies the collections, and brings the interval into its range. */
   public Announcement {
     workTypes = Collections.unmodifiableSortedSet(new TreeSet<>(workTypes));
-    variants = List.copyOf(variants);
+    subtypes = List.copyOf(subtypes);
     obstacles = Collections.unmodifiableMap(new TreeMap<>(obstacles));
     capabilities = List.copyOf(capabilities);
     interval = inRange(interval.toMillis());
@@ -76,7 +76,7 @@ public record Announcement(
       SortedSet<WorkType> workTypes,
       @Nullable Load load,
       String version,
-      List<Variant> variants,
+      List<Subtype> subtypes,
       Attributes attributes) {
     this(
         peer,
@@ -84,7 +84,7 @@ public record Announcement(
         workTypes,
         load,
         version,
-        variants,
+        subtypes,
         attributes,
         MIN_INTERVAL,
         Duration.ZERO,
@@ -133,7 +133,7 @@ public record Announcement(
         workTypes,
         load,
         version,
-        variants,
+        subtypes,
         attributes,
         interval,
         pausedFor,
@@ -153,7 +153,7 @@ public record Announcement(
         types,
         load,
         version,
-        variants.stream().filter(it -> isKept.test(it.type())).toList(),
+        subtypes.stream().filter(it -> isKept.test(it.type())).toList(),
         attributes,
         interval,
         pausedFor,

@@ -1,6 +1,6 @@
 package io.grapevine.job.selection;
 
-import io.grapevine.job.message.Variant;
+import io.grapevine.job.message.Subtype;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param attributes attributes that jobs can require besides those of the worker, such as the paper
  *     in a printer
  * @param slots most jobs at once among those that get the same attributes, such as the jobs of one
- *     {@link Variant}; 0 if only the limit of the work type applies
- * @param variant jobs with the same one share these slots, whatever their attributes; may be empty
+ *     {@link Subtype}; 0 if only the limit of the work type applies
+ * @param subtype jobs with the same one share these slots, whatever their attributes; may be empty
  */
 public record Readiness(
     @Nullable String obstacle,
@@ -23,7 +23,7 @@ public record Readiness(
     @Nullable Duration runTime,
     Attributes attributes,
     int slots,
-    String variant) {
+    String subtype) {
   /** The worker can do the job. */
   public static final Readiness READY = new Readiness(null, Attributes.NONE);
 
@@ -38,16 +38,16 @@ public record Readiness(
   }
 
   /**
-   * Returns a copy with a concurrency limit for all jobs of a variant, whichever of its names they
+   * Returns a copy with a concurrency limit for all jobs of a subtype, whichever of its names they
    * use.
    */
-  public Readiness withSlots(int limit, String ofVariant) {
-    return new Readiness(obstacle, isFault, runTime, attributes, limit, ofVariant);
+  public Readiness withSlots(int limit, String ofSubtype) {
+    return new Readiness(obstacle, isFault, runTime, attributes, limit, ofSubtype);
   }
 
   /** Whether the jobs of this readiness and the other one count against the same slot limit. */
   public boolean sharesSlotsWith(Readiness other) {
-    return variant.isEmpty() ? attributes.equals(other.attributes) : variant.equals(other.variant);
+    return subtype.isEmpty() ? attributes.equals(other.attributes) : subtype.equals(other.subtype);
   }
 
   /**

@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * rate can therefore be exceeded briefly when workers come and go, but an unresponsive peer never
  * stalls the work.
  */
-final class PaceKeepers implements SharedPace {
+final class PaceKeepers implements SharedRateLimit {
   private static final Logger LOG = LoggerFactory.getLogger(PaceKeepers.class);
 
   static final String PROTOCOL = "/grapevine/1/pace";

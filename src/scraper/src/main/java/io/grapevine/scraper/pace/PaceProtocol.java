@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class PaceProtocol implements PeerExtension {
   private static final WorkType SCRAPE = new WorkType("web-scrape");
 
-  private final Map<PeerId, SharedPace> installed = new ConcurrentHashMap<>();
+  private final Map<PeerId, SharedRateLimit> installed = new ConcurrentHashMap<>();
 
   @Override
   public void install(Peer peer) {
@@ -20,11 +20,11 @@ public final class PaceProtocol implements PeerExtension {
     peer.host()
         .register(
             keepers.binding(
-                sender -> peer.limits().guests().mayDo(sender, SCRAPE), peer.observer()));
+                sender -> peer.limits().permissions().mayDo(sender, SCRAPE), peer.observer()));
     installed.put(peer.peerId(), keepers);
   }
 
-  public SharedPace of(Peer peer) {
+  public SharedRateLimit of(Peer peer) {
     return Objects.requireNonNull(installed.get(peer.peerId()));
   }
 }

@@ -221,7 +221,7 @@ public final class CrawlPlan extends HostPlan {
     if (result.isTruncated) {
       further.add(Further.leftOut(url, TRUNCATED));
     }
-    Predicate<String> isEndless = Repetitions.in(address, links);
+    Predicate<String> isEndless = CrawlerTraps.in(address, links);
     for (String link : withFoldersFirst(links)) {
       String key = isInScope(PageUrl.site(link), home) ? link : link + SITEMAP_OF + home;
       further.add(

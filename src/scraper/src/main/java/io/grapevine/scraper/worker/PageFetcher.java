@@ -2,7 +2,7 @@ package io.grapevine.scraper.worker;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
-import io.grapevine.scraper.pace.SharedPace;
+import io.grapevine.scraper.pace.SharedRateLimit;
 import io.grapevine.scraper.page.html.PlainText;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkFailedException;
@@ -55,7 +55,7 @@ final class PageFetcher implements AutoCloseable {
   private final TargetAddresses addresses;
   private final Browser browser;
   private final BoundedHttpClient client;
-  private final SiteManners manners;
+  private final PolitenessPolicy politeness;
   private final String userAgent;
 
   PageFetcher(
@@ -63,7 +63,7 @@ final class PageFetcher implements AutoCloseable {
       NameResolver resolver,
       SSLContext tls,
       Supplier<Set<InetAddress>> own,
-      SharedPace pace) {
+      SharedRateLimit pace) {
     this.config = config;
     this.addresses =
         new TargetAddresses(
@@ -72,8 +72,8 @@ final class PageFetcher implements AutoCloseable {
             "To allow it, set grapevine.web-scrape.allowed-networks at the worker.");
     this.browser = new Browser(config.browser(), addresses);
     this.client = new BoundedHttpClient(tls, CONNECT_TIMEOUT, WebScrapeHandler.CONCURRENCY);
-    this.manners = new SiteManners(config.manners(), pace, this::robots);
-    String contact = config.manners().contact();
+    this.politeness = new PolitenessPolicy(config.politeness(), pace, this::robots);
+    String contact = config.politeness().contact();
     this.userAgent =
         "Mozilla/5.0 (compatible; Grapevine%s)".formatted(contact.isEmpty() ? "" : "; +" + contact);
   }
@@ -93,7 +93,8 @@ final class PageFetcher implements AutoCloseable {
     }
     Set<String> visited = new HashSet<>();
     FetchedPage page =
-        follow(request, larger, MAX_REDIRECTS, target -> manners.awaitTurn(target, visited, job));
+        follow(
+            request, larger, MAX_REDIRECTS, target -> politeness.awaitTurn(target, visited, job));
     if (!renders || !page.hasScripts()) {
       return page;
     }
@@ -114,7 +115,7 @@ final class PageFetcher implements AutoCloseable {
 
   private FetchedPage robots(HttpUrl address) throws InterruptedException {
     return follow(
-        new PageRequest(address.toString(), null, SiteManners.MAX_RULES_SIZE, null),
+        new PageRequest(address.toString(), null, PolitenessPolicy.MAX_RULES_SIZE, null),
         _ -> 0,
         MAX_ROBOTS_REDIRECTS,
         target -> {});
@@ -158,7 +159,7 @@ final class PageFetcher implements AutoCloseable {
    * @throws WorkFailedException if it does; another worker may be allowed
    */
   void checkRefusal(FetchedPage page, String seen) {
-    manners.checkRefusal(page, seen);
+    politeness.checkRefusal(page, seen);
   }
 
   /** The target of an HTTP redirect; empty for other responses. */

@@ -12,7 +12,7 @@ import java.util.List;
  * @param maxBodySize largest page in bytes, as sent and after decompression
  * @param fetchTimeout of the whole fetch: names, connections, redirects and bodies
  * @param limits of the content
- * @param manners towards sites
+ * @param politeness towards sites
  * @param browser program of Chromium; empty to search the {@code PATH}
  */
 public record ScrapeConfig(
@@ -20,7 +20,7 @@ public record ScrapeConfig(
     int maxBodySize,
     Duration fetchTimeout,
     HtmlContent.Limits limits,
-    Manners manners,
+    Politeness politeness,
     String browser) {
 
   /**
@@ -31,7 +31,7 @@ public record ScrapeConfig(
    * @param interval between two pages of one site, over all workers
    * @param robots whether robots.txt is obeyed
    */
-  public record Manners(String contact, Duration interval, boolean robots) {}
+  public record Politeness(String contact, Duration interval, boolean robots) {}
 
   /** Public targets only. */
   public static final ScrapeConfig DEFAULT =
@@ -40,7 +40,7 @@ public record ScrapeConfig(
           5 << 20,
           Duration.ofSeconds(20),
           new HtmlContent.Limits(200_000, 50_000, 500),
-          new Manners("", Duration.ofSeconds(1), true),
+          new Politeness("", Duration.ofSeconds(1), true),
           "");
 
   public ScrapeConfig {

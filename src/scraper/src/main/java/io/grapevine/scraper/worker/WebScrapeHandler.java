@@ -8,7 +8,7 @@ import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.limits.HeapBudget;
-import io.grapevine.scraper.pace.SharedPace;
+import io.grapevine.scraper.pace.SharedRateLimit;
 import io.grapevine.scraper.page.html.PlainText;
 import io.grapevine.work.BatchPlanner;
 import io.grapevine.work.PayloadInspector;
@@ -113,7 +113,7 @@ public final class WebScrapeHandler
       NameResolver resolver,
       SSLContext tls,
       Supplier<Set<InetAddress>> own,
-      SharedPace pace) {
+      SharedRateLimit pace) {
     this.fetcher = new PageFetcher(config, resolver, tls, own, pace);
     this.config = config;
     this.readiness =

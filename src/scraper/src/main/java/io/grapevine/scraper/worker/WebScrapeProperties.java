@@ -37,7 +37,7 @@ public record WebScrapeProperties(
         usual.maxBodySize(),
         usual.fetchTimeout(),
         usual.limits(),
-        new ScrapeConfig.Manners(contact, interval, robots),
+        new ScrapeConfig.Politeness(contact, interval, robots),
         browser);
   }
 }

@@ -31,7 +31,7 @@ class PaceKeepersTest {
   private static final Duration INTERVAL = Duration.ofMinutes(1);
 
   private final List<Host> peers = new ArrayList<>();
-  private final List<SharedPace> paces = new ArrayList<>();
+  private final List<SharedRateLimit> paces = new ArrayList<>();
   private final List<String> complaints = new CopyOnWriteArrayList<>();
 
   @BeforeEach
@@ -73,7 +73,7 @@ class PaceKeepersTest {
   @Test
   void turnsOfOneSubjectAreSharedByAllWorkers() {
     assertThat(paces.getFirst().reserve(TYPE, "site.example", INTERVAL)).isZero();
-    for (SharedPace pace : paces) {
+    for (SharedRateLimit pace : paces) {
       assertThat(pace.reserve(TYPE, "site.example", INTERVAL))
           .isBetween(INTERVAL.minusSeconds(30), INTERVAL);
     }

@@ -1,6 +1,5 @@
 package io.grapevine.scraper.worker;
 
-import static io.grapevine.storage.jobs.JobStores.storageOf;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -18,9 +17,9 @@ import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.network.Networks;
 import io.grapevine.network.TestPeer;
+import io.grapevine.storage.jobs.JobStoreConfig;
 import io.grapevine.storage.jobs.JobStores;
-import io.grapevine.storage.jobs.JournalConfig;
-import io.grapevine.storage.jobs.SqlJobJournal;
+import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.testing.Runners;
@@ -60,8 +59,8 @@ class CrawlTest {
   private static final int PAGES_BEFORE_GATE = 900;
   private static final Duration PATIENCE = Duration.ofSeconds(40);
 
-  private static final JournalConfig KEPT =
-      new JournalConfig(Duration.ofDays(1), 10_000, 1 << 28, Duration.ofSeconds(15));
+  private static final JobStoreConfig KEPT =
+      new JobStoreConfig(Duration.ofDays(1), 10_000, 1 << 28, Duration.ofSeconds(15));
 
   private final KeyPair identity = KeyPair.generate(new SecureRandom());
   private final Map<String, Integer> fetched = new ConcurrentHashMap<>();
@@ -220,13 +219,12 @@ class CrawlTest {
   }
 
   private TestPeer requester(Database database) throws IOException {
-    SqlJobJournal journal =
-        JobStores.open(database, identity.peerId(), KEPT, InstantSource.system());
+    SqlJobStore jobs = JobStores.open(database, identity.peerId(), KEPT, InstantSource.system());
     HandlerCatalog catalog = new HandlerCatalog(List.of(new Site()));
     TestPeer requester =
-        TestPeer.of(() -> Networks.own(identity), setup -> setup.journal(journal).catalog(catalog));
-    storageOf(requester).tendParents(journal);
-    open.add(journal);
+        TestPeer.of(() -> Networks.own(identity), setup -> setup.jobs(journal).catalog(catalog));
+    requester.startParentWatch(jobs);
+    open.add(jobs);
     open.add(requester);
     for (TestPeer worker : workers) {
       worker.connect(requester);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.libp2p.fuzz.Records;
-import io.grapevine.scraper.pace.SharedPace;
+import io.grapevine.scraper.pace.SharedRateLimit;
 import io.grapevine.testing.RawServer;
 import io.grapevine.work.TestContext;
 import io.grapevine.work.WorkFailedException;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A target with a certificate for good.example, to whose address every name leads. */
 @Tag("nightly")
 class PageFetcherTlsTest {
-  private static final SharedPace NO_PACE = (type, site, interval) -> Duration.ZERO;
+  private static final SharedRateLimit NO_PACE = (type, site, interval) -> Duration.ZERO;
 
   private static final String PASSWORD = "changeit";
 

@@ -133,6 +133,6 @@ class ScrapeFailoverTest {
   }
 
   private Job find(JobId id) {
-    return requester.coordination.journal().find(id).orElseThrow();
+    return requester.coordination.store().find(id).orElseThrow();
   }
 }

@@ -32,7 +32,8 @@ abstract class ScrapeFixture {
   static final WorkType TYPE = new WorkType("web-scrape");
   static final List<AllowedTarget> LOOPBACK = List.of(AllowedTarget.parse("127.0.0.0/8"));
   static final int MAX_BODY_SIZE = 100_000;
-  static final ScrapeConfig.Manners NO_MANNERS = new ScrapeConfig.Manners("", Duration.ZERO, false);
+  static final ScrapeConfig.Politeness NO_MANNERS =
+      new ScrapeConfig.Politeness("", Duration.ZERO, false);
   static final Duration FETCH_TIMEOUT = Duration.ofSeconds(15);
 
   private final List<AutoCloseable> opened = new ArrayList<>();

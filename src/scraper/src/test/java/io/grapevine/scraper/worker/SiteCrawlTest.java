@@ -15,7 +15,7 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.fuzz.Records;
 import io.grapevine.network.TestPeer;
-import io.grapevine.scraper.pace.SharedPace;
+import io.grapevine.scraper.pace.SharedRateLimit;
 import io.grapevine.testing.RawServer;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
@@ -142,7 +142,7 @@ class SiteCrawlTest {
         pages.add(server.url("/quick" + i));
       }
       Set<String> begun = ConcurrentHashMap.newKeySet();
-      SharedPace pace =
+      SharedRateLimit pace =
           (type, site, interval) ->
               site.endsWith(":" + slow.port()) && !begun.add(site)
                   ? Duration.ofMinutes(5)
@@ -157,7 +157,8 @@ class SiteCrawlTest {
     }
   }
 
-  private static WebScrapeHandler handler(Duration interval, SharedPace pace) throws Exception {
+  private static WebScrapeHandler handler(Duration interval, SharedRateLimit pace)
+      throws Exception {
     return new WebScrapeHandler(
         Records.with(
             ScrapeConfig.DEFAULT,
@@ -165,7 +166,7 @@ class SiteCrawlTest {
                 "allowedTargets",
                 List.of(AllowedTarget.parse("127.0.0.0/8")),
                 "manners",
-                new ScrapeConfig.Manners("", interval, true))),
+                new ScrapeConfig.Politeness("", interval, true))),
         NameResolver.system(),
         SSLContext.getDefault(),
         Set::of,

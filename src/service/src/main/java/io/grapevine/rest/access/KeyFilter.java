@@ -1,6 +1,6 @@
 package io.grapevine.rest.access;
 
-import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.channel.TunnelSecret;
 import io.grapevine.rest.problem.CompatibleApis;
 import io.grapevine.rest.problem.ProblemException;
@@ -82,8 +82,8 @@ final class KeyFilter extends OncePerRequestFilter {
     try {
       key = access.isOpen() || Access.isForwarded(request) ? null : keyOf(request);
       client = key == null ? withoutKeyHeader(request) : byKey(key, request);
-    } catch (JournalException unavailable) {
-      String detail = unavailable.trouble().sentence() + " Retry later, or use a key.";
+    } catch (StoreAccessException unavailable) {
+      String detail = unavailable.fault().sentence() + " Retry later, or use a key.";
       ProblemWriter.write(
           request, response, ProblemException.temporary(ProblemType.STORAGE_UNAVAILABLE, detail));
       return;

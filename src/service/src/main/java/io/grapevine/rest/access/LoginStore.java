@@ -1,8 +1,8 @@
 package io.grapevine.rest.access;
 
-import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.job.data.Digest;
-import io.grapevine.storage.jobs.JournalFailures;
+import io.grapevine.storage.jobs.StoreFailures;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Dialect;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The tokens with which browsers are logged in. They are in the store, so that they work at all
  * requesters that share it. Safe for use by many threads. Each method waits for the store, and
- * throws a {@link JournalException} if that does not work.
+ * throws a {@link StoreAccessException} if that does not work.
  */
 public final class LoginStore {
   /**
@@ -80,7 +80,7 @@ public final class LoginStore {
 
   /** Finds a token, which may have expired. */
   public Optional<Token> find(Digest id) {
-    return JournalFailures.read(
+    return StoreFailures.read(
         () ->
             database
                 .reads()
@@ -106,6 +106,6 @@ public final class LoginStore {
   }
 
   private void write(Write write) {
-    JournalFailures.await(database.writer().submit(write), WRITE_LIMIT);
+    StoreFailures.await(database.writer().submit(write), WRITE_LIMIT);
   }
 }

@@ -2,8 +2,8 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.JournalReader;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
@@ -46,19 +46,19 @@ import org.springframework.web.bind.annotation.RestController;
 public final class BatchController {
   static final String PATH = "/api/v1/batches";
 
-  private final JournalReader journal;
+  private final JobReader store;
   private final JobViews views;
   private final Submissions submissions;
   private final SubmissionReader reader;
   private final JobPages pages;
 
   BatchController(
-      JournalReader journal,
+      JobReader store,
       JobViews views,
       SubmissionReader reader,
       Submissions submissions,
       JobPages pages) {
-    this.journal = journal;
+    this.store = store;
     this.views = views;
     this.submissions = submissions;
     this.reader = reader;
@@ -167,7 +167,7 @@ public final class BatchController {
    * @throws ProblemException if there is none with this id
    */
   private Job batch(JobId id) {
-    return journal
+    return store
         .find(id)
         .filter(job -> job.spec().isBatch())
         .orElseThrow(() -> Parameters.batchNotFound(id.toString()));

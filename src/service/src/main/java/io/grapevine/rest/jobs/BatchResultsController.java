@@ -3,9 +3,9 @@ package io.grapevine.rest.jobs;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.JoinedResults;
-import io.grapevine.coordination.JournalReader;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Job;
@@ -47,17 +47,17 @@ public final class BatchResultsController {
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(2);
 
   private final CoordinationService service;
-  private final JournalReader journal;
+  private final JobReader store;
   private final EventStreams streams;
   private final Duration heartbeat;
 
   BatchResultsController(
       CoordinationService service,
-      JournalReader journal,
+      JobReader store,
       EventStreams streams,
       RestProperties properties) {
     this.service = service;
-    this.journal = journal;
+    this.store = store;
     this.streams = streams;
     this.heartbeat = properties.eventStreamHeartbeat();
   }
@@ -76,11 +76,11 @@ public final class BatchResultsController {
       HttpServletResponse response)
       throws IOException, InterruptedException {
     Job parent =
-        journal
+        store
             .find(id)
             .filter(it -> it.spec().isBatch() || it.isParent())
             .orElseThrow(() -> Parameters.batchNotFound(id.toString()));
-    int sent = after == null ? 0 : journal.trees().sequenceOf(id, after);
+    int sent = after == null ? 0 : store.trees().sequenceOf(id, after);
     try (var _ = streams.reserve(client)) {
       response.setContentType(ListTypes.ITEMS);
       ResponseHeaders.sandbox(response);
@@ -126,9 +126,9 @@ public final class BatchResultsController {
   private int writeAfter(JobId parent, int after, boolean onlyFailures, OutputStream out)
       throws IOException {
     int sent = after;
-    for (List<JobTrees.Ended> page = journal.trees().endedAfter(parent, sent);
+    for (List<JobTrees.Ended> page = store.trees().endedAfter(parent, sent);
         !page.isEmpty();
-        page = journal.trees().endedAfter(parent, sent)) {
+        page = store.trees().endedAfter(parent, sent)) {
       for (JobTrees.Ended child : page) {
         if (!onlyFailures || child.failure() != null) {
           write(child, out);

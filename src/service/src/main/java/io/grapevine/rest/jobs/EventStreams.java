@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationService.Watch;
 import io.grapevine.coordination.JobQuery;
-import io.grapevine.coordination.JournalReader;
+import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -53,7 +53,7 @@ final class EventStreams implements SmartLifecycle {
   private static final Duration COALESCING = Duration.ofMillis(100);
 
   private final CoordinationService service;
-  private final JournalReader journal;
+  private final JobReader store;
   private final PeerNames names;
   private final JobViews views;
   private final JobChanges changes;
@@ -70,14 +70,14 @@ final class EventStreams implements SmartLifecycle {
 
   EventStreams(
       CoordinationService service,
-      JournalReader journal,
+      JobReader store,
       PeerNames names,
       JobViews views,
       JobChanges changes,
       JsonMapper json,
       RestProperties properties) {
     this.service = service;
-    this.journal = journal;
+    this.store = store;
     this.names = names;
     this.views = views;
     this.changes = changes;
@@ -236,7 +236,7 @@ final class EventStreams implements SmartLifecycle {
 
     @Override
     boolean sendNews(OutputStream out) throws IOException {
-      List<JobEvent> history = journal.history(job);
+      List<JobEvent> history = store.history(job);
       for (JobEventView event : JobTimeline.of(history, names)) {
         if (event.sequence() > sent) {
           sent = event.sequence();
@@ -272,7 +272,7 @@ final class EventStreams implements SmartLifecycle {
       } else if (!changed.isEmpty()) {
         for (Map.Entry<JobId, Long> change : changed.entrySet()) {
           sent = change.getValue();
-          Optional<Job> job = journal.find(change.getKey()).filter(wanted::matches);
+          Optional<Job> job = store.find(change.getKey()).filter(wanted::matches);
           if (job.isPresent()) {
             JobView view = views.summary(job.get());
             write(out, changes.eventId(sent), "job", json.writeValueAsString(view));

@@ -1,7 +1,7 @@
 package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JournalReader;
+import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.membership.NetworkMembers;
@@ -45,7 +45,7 @@ class ForwardedCallsConfiguration {
   @Bean
   WebMvcConfigurer jobGate(
       CoordinationService service,
-      JournalReader journal,
+      JobReader store,
       PeerHttp peers,
       Callers callers,
       RequesterForwarding forwarding,
@@ -57,7 +57,7 @@ class ForwardedCallsConfiguration {
       @Override
       public void addInterceptors(InterceptorRegistry registry) {
         registry.addInterceptor(
-            new JobGate(service, journal, callers, forwarding, properties.maxWait()));
+            new JobGate(service, store, callers, forwarding, properties.maxWait()));
       }
     };
   }

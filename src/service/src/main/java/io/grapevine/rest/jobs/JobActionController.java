@@ -5,10 +5,10 @@ import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobQuery.Scope;
-import io.grapevine.coordination.JournalException;
-import io.grapevine.coordination.JournalReader;
+import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Retries;
+import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
@@ -85,7 +85,7 @@ final class JobActionController {
       "Only the client that submitted a job may change it.";
 
   private final CoordinationService service;
-  private final JournalReader journal;
+  private final JobReader store;
   private final PeerNames names;
   private final Submissions submissions;
   private final SubmissionReader reader;
@@ -126,12 +126,12 @@ final class JobActionController {
   JobActionController(
       SubmissionReader reader,
       CoordinationService service,
-      JournalReader journal,
+      JobReader store,
       PeerNames names,
       Submissions submissions,
       JobViews views) {
     this.service = service;
-    this.journal = journal;
+    this.store = store;
     this.names = names;
     this.submissions = submissions;
     this.reader = reader;
@@ -191,8 +191,8 @@ final class JobActionController {
         retries.add(views.accepted(retry(job, JobOptions.DEFAULTS, caller)));
       } catch (ProblemException refused) {
         skipped.add(new Skipped(job.id().toString(), refused.detail()));
-      } catch (JournalException unreadable) {
-        skipped.add(new Skipped(job.id().toString(), unreadable.trouble().sentence()));
+      } catch (StoreAccessException unreadable) {
+        skipped.add(new Skipped(job.id().toString(), unreadable.fault().sentence()));
       }
     }
     return new Changes(
@@ -200,7 +200,7 @@ final class JobActionController {
   }
 
   private RetryCursor firstCursor() {
-    List<Job> newest = journal.list(JobQuery.of(new Scope.Jobs(), null, 1)).jobs();
+    List<Job> newest = store.list(JobQuery.of(new Scope.Jobs(), null, 1)).jobs();
     return new RetryCursor(
         null,
         newest.isEmpty() ? service.now().toEpochMilli() : newest.getFirst().id().epochMillis());
@@ -301,7 +301,7 @@ final class JobActionController {
   }
 
   private Job find(JobId id) {
-    return journal.find(id).orElseThrow(() -> Parameters.jobNotFound(id.toString()));
+    return store.find(id).orElseThrow(() -> Parameters.jobNotFound(id.toString()));
   }
 
   /** A filter in the body would be ignored, so the call would change more jobs than were meant. */
@@ -357,7 +357,7 @@ final class JobActionController {
       throw Parameters.wrong(
           "status", "must be among " + Stream.of(JobStatus.values()).filter(isAllowed).toList());
     }
-    return journal.list(query);
+    return store.list(query);
   }
 
   private Changes cancel(JobPage page) throws InterruptedException {
@@ -380,7 +380,7 @@ final class JobActionController {
   private Job retry(Job dead, JobOptions changes, Caller caller) {
     requireSubmitter(dead, caller);
     try {
-      return new Retries(service, journal).retry(dead, changes, submissions::accept);
+      return new Retries(service, store).retry(dead, changes, submissions::accept);
     } catch (Retries.NotRetriedException refused) {
       throw ProblemException.of(ProblemType.NOT_RETRIED, String.valueOf(refused.getMessage()));
     }

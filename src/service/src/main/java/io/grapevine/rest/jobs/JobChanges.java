@@ -2,7 +2,7 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationService.Watch;
-import io.grapevine.coordination.JournalReader;
+import io.grapevine.coordination.JobReader;
 import io.grapevine.job.JobId;
 import jakarta.annotation.PreDestroy;
 import java.util.LinkedHashMap;
@@ -37,9 +37,9 @@ final class JobChanges {
   private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
   private final Watch watch;
 
-  JobChanges(CoordinationService service, JournalReader journal) {
+  JobChanges(CoordinationService service, JobReader store) {
     watch = service.watchAll(event -> add(event.job()));
-    journal.shared().watch(this::add, this::missed);
+    store.shared().watch(this::add, this::missed);
   }
 
   @PreDestroy

@@ -4,8 +4,8 @@ import io.grapevine.coordination.BulkSubmission;
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
@@ -50,7 +50,7 @@ final class JobController {
   static final String PATH = "/api/v1/jobs";
 
   private final CoordinationService service;
-  private final JournalReader journal;
+  private final JobReader store;
   private final PeerNames names;
   private final JobViews views;
   private final SubmissionReader reader;
@@ -59,14 +59,14 @@ final class JobController {
 
   JobController(
       CoordinationService service,
-      JournalReader journal,
+      JobReader store,
       PeerNames names,
       JobViews views,
       SubmissionReader reader,
       Submissions submissions,
       JobPages pages) {
     this.service = service;
-    this.journal = journal;
+    this.store = store;
     this.names = names;
     this.views = views;
     this.reader = reader;
@@ -157,7 +157,7 @@ final class JobController {
   @Requires(Right.READ)
   @Forwardable
   JobView find(@PathVariable JobId id, Caller caller) {
-    return journal
+    return store
         .find(id)
         .filter(found -> caller.mayUse(found.spec()))
         .map(views::full)

@@ -2,7 +2,7 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.JobQuery;
-import io.grapevine.coordination.JournalReader;
+import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -35,12 +35,12 @@ import org.springframework.web.bind.annotation.RestController;
 @RestController
 final class JobEventsController {
 
-  private final JournalReader journal;
+  private final JobReader store;
   private final PeerNames names;
   private final EventStreams streams;
 
-  JobEventsController(JournalReader journal, PeerNames names, EventStreams streams) {
-    this.journal = journal;
+  JobEventsController(JobReader store, PeerNames names, EventStreams streams) {
+    this.store = store;
     this.names = names;
     this.streams = streams;
   }
@@ -61,7 +61,7 @@ final class JobEventsController {
       HttpMethod method,
       ApiClient client,
       HttpServletResponse response) {
-    List<JobEvent> history = journal.history(id);
+    List<JobEvent> history = store.history(id);
     if (history.isEmpty()) {
       throw Parameters.jobNotFound(id.toString());
     }

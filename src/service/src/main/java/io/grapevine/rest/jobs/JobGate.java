@@ -2,7 +2,7 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JournalReader;
+import io.grapevine.coordination.JobReader;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.rest.Parameters;
@@ -25,7 +25,7 @@ import org.springframework.web.servlet.HandlerMapping;
 /**
  * Intercepts every call about one job or batch, so that no controller can forget the access check
  * of {@link Caller}. For a client that may not use a job, the job does not exist. If this peer's
- * journal has the job, this peer answers, even if another peer accepted the job, since peers may
+ * store has the job, this peer answers, even if another peer accepted the job, since peers may
  * share a database. Otherwise the call is forwarded to the requester.
  *
  * <p>A read with {@code Prefer: wait} waits here until the job has ended, so the controllers need
@@ -44,19 +44,19 @@ public final class JobGate implements HandlerInterceptor {
   private final Semaphore waits = new Semaphore(MAX_WAITS);
   private final Duration maxWait;
   private final CoordinationService service;
-  private final JournalReader journal;
+  private final JobReader store;
   private final Callers callers;
   private final RequesterForwarding forwarding;
 
   JobGate(
       CoordinationService service,
-      JournalReader journal,
+      JobReader store,
       Callers callers,
       RequesterForwarding forwarding,
       Duration maxWait) {
     this.maxWait = maxWait;
     this.service = service;
-    this.journal = journal;
+    this.store = store;
     this.callers = callers;
     this.forwarding = forwarding;
   }
@@ -84,7 +84,7 @@ public final class JobGate implements HandlerInterceptor {
     boolean hasFallback =
         !request.getMethod().equals("DELETE")
             && request.getServletPath().equals(JobController.PATH + "/" + text);
-    Job job = journal.find(id).orElse(null);
+    Job job = store.find(id).orElse(null);
     if (job != null && caller.mayUse(job.spec())) {
 
       awaitIfPreferred(id, request, response);

@@ -3,7 +3,7 @@ package io.grapevine.rest.jobs;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JournalReader;
+import io.grapevine.coordination.JobReader;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.LogPiece;
@@ -37,12 +37,12 @@ final class JobLogController {
   private static final int POLLS_WHILE_WAITING = 40;
 
   private final CoordinationService service;
-  private final JournalReader journal;
+  private final JobReader store;
   private final EventStreams streams;
 
-  JobLogController(CoordinationService service, JournalReader journal, EventStreams streams) {
+  JobLogController(CoordinationService service, JobReader store, EventStreams streams) {
     this.service = service;
-    this.journal = journal;
+    this.store = store;
     this.streams = streams;
   }
 
@@ -58,7 +58,7 @@ final class JobLogController {
       ClientConnection connection,
       HttpServletResponse response)
       throws IOException, InterruptedException {
-    Job job = journal.find(id).orElseThrow(() -> Parameters.jobNotFound(id.toString()));
+    Job job = store.find(id).orElseThrow(() -> Parameters.jobNotFound(id.toString()));
     boolean follows = follow && !method.equals(HttpMethod.HEAD);
     // The first permit covers a change between the read above and the start of the watch.
     Semaphore changes = new Semaphore(1);
@@ -79,7 +79,7 @@ final class JobLogController {
         } while (!changes.tryAcquire(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
             && --polls > 0);
         changes.drainPermits();
-        job = journal.find(id).orElse(null);
+        job = store.find(id).orElse(null);
       }
     }
   }
@@ -103,7 +103,7 @@ final class JobLogController {
       for (Job.Attempt each : job.attempts()) {
         int next = each.id().number();
         if (each.mayHaveStarted() && next >= award && (only == null || only == each.number())) {
-          Optional<LogPiece> piece = journal.logs().read(each.id(), next == award ? position : 0);
+          Optional<LogPiece> piece = store.logs().read(each.id(), next == award ? position : 0);
           if (piece.isPresent()) {
             send(each.number(), piece.get());
             award = next;

@@ -2,7 +2,7 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
-import io.grapevine.coordination.JournalReader;
+import io.grapevine.coordination.JobReader;
 import io.grapevine.job.Job;
 import io.grapevine.rest.model.PageView;
 import java.util.Objects;
@@ -17,12 +17,12 @@ import org.springframework.stereotype.Component;
  */
 @Component
 final class JobPages {
-  private final JournalReader journal;
+  private final JobReader store;
   private final Semaphore readers =
       new Semaphore(Math.max(1, Runtime.getRuntime().availableProcessors() / 2), true);
 
-  JobPages(JournalReader journal) {
-    this.journal = journal;
+  JobPages(JobReader store) {
+    this.store = store;
   }
 
   /**
@@ -31,7 +31,7 @@ final class JobPages {
   <T> PageView<T> read(JobQuery query, Predicate<Job> isShown, Function<Job, T> view) {
     readers.acquireUninterruptibly();
     try {
-      JobPage page = journal.list(query);
+      JobPage page = store.list(query);
       return new PageView<>(
           page.jobs().stream().filter(isShown).map(view).toList(),
           Objects.toString(page.next(), null));

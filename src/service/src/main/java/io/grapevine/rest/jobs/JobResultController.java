@@ -1,7 +1,7 @@
 package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JournalReader;
+import io.grapevine.coordination.JobReader;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
@@ -49,11 +49,11 @@ final class JobResultController {
   private static final long MAX_CHECKED_FIRST = 16 << 20;
 
   private final CoordinationService service;
-  private final JournalReader journal;
+  private final JobReader store;
 
-  JobResultController(CoordinationService service, JournalReader journal) {
+  JobResultController(CoordinationService service, JobReader store) {
     this.service = service;
-    this.journal = journal;
+    this.store = store;
   }
 
   @GetMapping(JobController.PATH + "/{id}/result")
@@ -64,8 +64,8 @@ final class JobResultController {
       @RequestHeader(HttpHeaders.RANGE) @Nullable String range,
       ApiClient client,
       HttpServletResponse response) {
-    Job job = journal.find(id).orElseThrow(() -> Parameters.jobNotFound(id.toString()));
-    Content content = journal.result(id).orElseThrow(() -> noResult(job));
+    Job job = store.find(id).orElseThrow(() -> Parameters.jobNotFound(id.toString()));
+    Content content = store.result(id).orElseThrow(() -> noResult(job));
     return send(id, content, range, client, response);
   }
 
@@ -82,7 +82,7 @@ final class JobResultController {
             .payload(id)
             .orElseThrow(
                 () ->
-                    journal.find(id).isEmpty()
+                    store.find(id).isEmpty()
                         ? Parameters.jobNotFound(id.toString())
                         : ProblemException.of(
                             ProblemType.NOT_FOUND,

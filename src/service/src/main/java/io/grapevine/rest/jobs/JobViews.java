@@ -2,8 +2,8 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.ChildList;
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.JobTrees;
-import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.StoredQueue.Wait;
 import io.grapevine.job.CallbackStatus;
@@ -32,7 +32,7 @@ import org.springframework.stereotype.Component;
 @Component
 final class JobViews {
   private final CoordinationService service;
-  private final JournalReader journal;
+  private final JobReader store;
   private final OutcomeLedger ledger;
   private final PeerNames names;
 
@@ -40,12 +40,12 @@ final class JobViews {
 
   JobViews(
       CoordinationService service,
-      JournalReader journal,
+      JobReader store,
       OutcomeLedger ledger,
       PeerNames names,
       BatchKinds kinds) {
     this.service = service;
-    this.journal = journal;
+    this.store = store;
     this.ledger = ledger;
     this.names = names;
 
@@ -73,7 +73,7 @@ final class JobViews {
   /** What the store knows of a job besides its history. */
   private Circumstances stored(Job job) {
     if (job.status() == JobStatus.SCHEDULED) {
-      Wait wait = journal.queue().waitOf(job.id()).orElse(null);
+      Wait wait = store.queue().waitOf(job.id()).orElse(null);
       if (wait == null) {
         return new Circumstances(
             "It is due, and about to get a worker.", job.refusals(), null, null);
@@ -81,27 +81,27 @@ final class JobViews {
       Instant nextAttemptAt = job.attempts().isEmpty() ? null : wait.dueAt();
       return new Circumstances(WaitText.of(job, wait), job.refusals(), nextAttemptAt, null);
     }
-    JobId retriedBy = job.status().isDead() ? journal.retriedBy(job.id()).orElse(null) : null;
+    JobId retriedBy = job.status().isDead() ? store.retriedBy(job.id()).orElse(null) : null;
     return new Circumstances(
         null,
         job.refusals(),
         null,
         retriedBy,
-        job.isParent() ? journal.trees().counts(job.id()) : null);
+        job.isParent() ? store.trees().counts(job.id()) : null);
   }
 
   /** Like {@link #stored}, but asks the scheduler why the job waits if it is in the queue. */
   private Circumstances circumstances(Job job) {
     if (job.isParent() && job.outcome() == null) {
       // A parent without a running child waits for whatever its next child waits for.
-      JobTrees.Counts children = journal.trees().counts(job.id());
+      JobTrees.Counts children = store.trees().counts(job.id());
       Optional<Circumstances> next =
           children.running() > 0
               ? Optional.empty()
-              : journal
+              : store
                   .trees()
                   .firstUnfinished(job.id())
-                  .flatMap(journal::find)
+                  .flatMap(store::find)
                   .map(this::circumstances);
       return new Circumstances(
           next.map(Circumstances::waitsFor).orElse(null),
@@ -128,9 +128,9 @@ final class JobViews {
   JobView full(Job job) {
     ResultView result =
         job.outcome() != null && job.outcome().hasResult()
-            ? journal.result(job.id()).map(ResultView::of).orElse(null)
+            ? store.result(job.id()).map(ResultView::of).orElse(null)
             : null;
-    CallbackStatus callback = journal.callbackStatus(job).orElse(null);
+    CallbackStatus callback = store.callbackStatus(job).orElse(null);
     return JobView.of(job, result, circumstances(job), callback, names);
   }
 
@@ -145,7 +145,7 @@ final class JobViews {
   /** The batch with its progress. */
   BatchView batch(Job batch) {
     Circumstances now = circumstances(batch);
-    CallbackStatus callback = journal.callbackStatus(batch).orElse(null);
+    CallbackStatus callback = store.callbackStatus(batch).orElse(null);
     JobTrees.Counts counts =
         now.children() != null
             ? now.children()

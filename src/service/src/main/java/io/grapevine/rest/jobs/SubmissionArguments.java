@@ -1,7 +1,7 @@
 package io.grapevine.rest.jobs;
 
+import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.rest.ArgumentResolver;
@@ -22,15 +22,15 @@ import org.springframework.http.server.ServletServerHttpRequest;
  */
 @Configuration(proxyBeanMethods = false)
 class SubmissionArguments {
-  private final JournalReader journal;
+  private final JobReader store;
   private final Spool spool;
   private final String clientHeader;
 
   /** A body of any size. Its files are deleted after the request, unless they pass to a job. */
   record SpooledBody(Bytes bytes, Spool.Scope files) {}
 
-  SubmissionArguments(JournalReader journal, Spool spool, RestProperties properties) {
-    this.journal = journal;
+  SubmissionArguments(JobReader store, Spool spool, RestProperties properties) {
+    this.store = store;
     this.spool = spool;
     this.clientHeader = properties.clientHeader();
   }
@@ -64,7 +64,7 @@ class SubmissionArguments {
 
   private SpooledBody receive(HttpServletRequest request) throws Spool.FullException {
     String client = client(request);
-    Spool.Scope files = spool.openFor(Access.shareOf(request), () -> journal.bytesStoredBy(client));
+    Spool.Scope files = spool.openFor(Access.shareOf(request), () -> store.bytesStoredBy(client));
     ArgumentResolver.closeAfterRequest(files);
     try {
       long declared = request.getContentLengthLong();

@@ -4,8 +4,8 @@ import io.grapevine.coordination.BulkSubmission;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationService.Cancellation;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
@@ -64,8 +64,8 @@ public final class Submissions {
    * @param prefer the header {@code Prefer}
    * @param path the collection below which the {@code Location} is
    * @param full renders the response
-   * @param bare renders it if the journal cannot be read, since the client must still learn that
-   *     the job was accepted
+   * @param bare renders it if the store cannot be read, since the client must still learn that the
+   *     job was accepted
    * @throws ProblemException if the job is not accepted
    */
   <V> ResponseEntity<SubmissionView<V>> submit(
@@ -84,7 +84,9 @@ public final class Submissions {
       Job later = wait.map(limit -> awaited(accepted, limit)).orElse(accepted);
       view = full.apply(later);
       isComplete = wait.isPresent() && later.status().isFinal();
-    } catch (JournalException | UncheckedIOException | HeapBudget.NoMemoryException unreadable) {
+    } catch (StoreAccessException
+        | UncheckedIOException
+        | HeapBudget.NoMemoryException unreadable) {
       isComplete = false;
       view = bare.apply(accepted);
     }
@@ -184,7 +186,7 @@ public final class Submissions {
       case Submission.StorageUnavailable storage ->
           ProblemException.temporary(
               ProblemType.STORAGE_UNAVAILABLE,
-              storage.trouble().sentence()
+              storage.fault().sentence()
                   + " The job may not have been stored. Send the same request again; with an"
                   + " Idempotency-Key it stays one job.",
               storage.retryAfter());
@@ -213,12 +215,12 @@ public final class Submissions {
   }
 
   /**
-   * Cancels a job or batch, and waits some seconds at most until that is in the journal, so that a
+   * Cancels a job or batch, and waits some seconds at most until that is in the store, so that a
    * crash cannot undo it.
    *
    * @return empty if it is unknown
    * @throws ProblemException if it ended in another way before
-   * @throws JournalException if the outcome is not in the journal in time
+   * @throws StoreAccessException if the outcome is not in the store in time
    */
   Optional<Job> cancel(JobId id) {
     return service.cancel(id, "cancelled by the client").map(this::cancelled);

@@ -5,7 +5,7 @@ import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;
-import io.grapevine.job.message.Variant;
+import io.grapevine.job.message.Subtype;
 import io.grapevine.job.selection.Load;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
@@ -40,16 +40,16 @@ public record WorkerView(
     }
   }
 
-  /** The variants that a worker loads into its memory; see {@code Variant} in peer.proto. */
+  /** The subtypes that a worker loads into its memory; see {@code Subtype} in peer.proto. */
   private static List<String> loadable(Announcement said) {
-    return said.variants().stream()
-        .filter(variant -> variant.details().find("loaded").isPresent())
-        .map(Variant::name)
+    return said.subtypes().stream()
+        .filter(subtype -> subtype.details().find("loaded").isPresent())
+        .map(Subtype::name)
         .toList();
   }
 
   private static Stream<String> details(Announcement said, String name) {
-    return said.variants().stream().flatMap(variant -> variant.details().find(name).stream());
+    return said.subtypes().stream().flatMap(subtype -> subtype.details().find(name).stream());
   }
 
   private static @Nullable Long free(Announcement said, String detail) {

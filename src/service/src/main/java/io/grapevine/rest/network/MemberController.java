@@ -1,7 +1,7 @@
 package io.grapevine.rest.network;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JournalReader;
+import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.PeerNames;
@@ -48,14 +48,14 @@ final class MemberController {
   private static final Duration MAX_ABSENCE = Duration.ofMinutes(5);
 
   private final CoordinationService service;
-  private final JournalReader journal;
+  private final JobReader store;
   private final PeerNames names;
   private final NetworkMembers members;
 
   MemberController(
-      CoordinationService service, JournalReader journal, PeerNames names, NetworkMembers members) {
+      CoordinationService service, JobReader store, PeerNames names, NetworkMembers members) {
     this.service = service;
-    this.journal = journal;
+    this.store = store;
     this.names = names;
     this.members = members;
   }
@@ -207,7 +207,7 @@ final class MemberController {
   @Requires(Right.ADMIN)
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void leave() throws MembershipException {
-    List<JobId> open = journal.open();
+    List<JobId> open = store.open();
     if (!open.isEmpty()) {
       throw new MembershipException(
           "This machine has unfinished jobs: %s%s. Wait for them or cancel them, and leave again."

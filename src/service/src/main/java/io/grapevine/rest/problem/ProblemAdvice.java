@@ -2,7 +2,7 @@ package io.grapevine.rest.problem;
 
 import static java.util.Objects.requireNonNull;
 
-import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.machine.DiskException;
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.JobId;
@@ -71,7 +71,7 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
     ProblemException.class,
     HeapBudget.NoMemoryException.class,
     Spool.FullException.class,
-    JournalException.class,
+    StoreAccessException.class,
     DiskException.class,
     MembershipException.class
   })
@@ -89,9 +89,9 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
           ProblemException.temporary(
               ProblemType.STORAGE_UNAVAILABLE, detail + " Retry later or use another peer.");
       // The exception's own message is internal, so clients get a general sentence.
-      case JournalException failed ->
+      case StoreAccessException failed ->
           ProblemException.temporary(
-              ProblemType.STORAGE_UNAVAILABLE, failed.trouble().sentence() + " Retry later.");
+              ProblemType.STORAGE_UNAVAILABLE, failed.fault().sentence() + " Retry later.");
       case MembershipException _ -> ProblemException.of(ProblemType.MEMBERS_FIXED, detail);
       default -> ProblemException.temporary(ProblemType.STORAGE_UNAVAILABLE, detail);
     };

@@ -35,7 +35,8 @@ public class DoctorConfiguration {
     return peer ->
         peer.ownHost()
             .ifPresent(
-                host -> Checkups.serve(host, InstantSource.system(), membership.isPrivate()));
+                host ->
+                    DiagnosticProtocol.serve(host, InstantSource.system(), membership.isPrivate()));
   }
 
   @Bean
@@ -69,9 +70,9 @@ public class DoctorConfiguration {
                     InstantSource.system())
                 : new BootstrapCheck(peer.host(), network.bootstrap()),
             new EndpointCheck(servers),
-            new QueueCheck(peer.journal().queue(), service),
+            new QueueCheck(peer.store().queue(), service),
             new MachineCheck(
-                peer.journal()::health,
+                peer.store()::health,
                 data,
                 service::offDuty,
                 () -> {

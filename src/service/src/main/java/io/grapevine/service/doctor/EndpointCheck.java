@@ -1,7 +1,7 @@
 package io.grapevine.service.doctor;
 
 import io.grapevine.coordination.monitoring.Finding;
-import io.grapevine.doctor.Knock;
+import io.grapevine.doctor.PortState;
 import io.grapevine.doctor.Probes;
 import java.io.IOException;
 import java.net.HttpURLConnection;
@@ -38,7 +38,7 @@ public record EndpointCheck(List<Server> servers) implements Finding.Check {
       var call = (HttpURLConnection) root.toURL().openConnection(Proxy.NO_PROXY);
       call.setRequestMethod("OPTIONS");
       call.setInstanceFollowRedirects(false);
-      call.setConnectTimeout(Knock.LIMIT_MILLIS);
+      call.setConnectTimeout(PortState.LIMIT_MILLIS);
       call.setReadTimeout(LIMIT_MILLIS);
       try {
         call.connect();

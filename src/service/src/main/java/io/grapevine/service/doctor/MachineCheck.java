@@ -1,6 +1,6 @@
 package io.grapevine.service.doctor;
 
-import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.job.WorkType;
 import java.io.IOException;
@@ -21,7 +21,7 @@ public final class MachineCheck implements Finding.Check {
   /** One large job needs more. */
   private static final long FULL_BYTES = 16L << 20;
 
-  private final Supplier<JobJournal.Health> store;
+  private final Supplier<JobStore.Health> store;
   private final Path data;
   private final Supplier<Optional<String>> offDuty;
   private final Supplier<Map<WorkType, String>> obstacles;
@@ -32,7 +32,7 @@ public final class MachineCheck implements Finding.Check {
    * @param obstacles work types that cannot be done at the moment, and why
    */
   public MachineCheck(
-      Supplier<JobJournal.Health> store,
+      Supplier<JobStore.Health> store,
       Path data,
       Supplier<Optional<String>> offDuty,
       Supplier<Map<WorkType, String>> obstacles) {
@@ -45,7 +45,7 @@ public final class MachineCheck implements Finding.Check {
   @Override
   public List<Finding> examine() {
     List<Finding> found = new ArrayList<>();
-    JobJournal.Health health = store.get();
+    JobStore.Health health = store.get();
     found.add(
         health.works()
             ? Finding.ok("store", "Jobs can be stored.")

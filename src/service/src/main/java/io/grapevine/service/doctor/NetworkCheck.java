@@ -9,7 +9,7 @@ import io.grapevine.coordination.monitoring.Finding.Severity;
 import io.grapevine.doctor.Diagnosis;
 import io.grapevine.doctor.Diagnosis.Cause;
 import io.grapevine.doctor.FailedJoin;
-import io.grapevine.doctor.Knock;
+import io.grapevine.doctor.PortState;
 import io.grapevine.doctor.Probes;
 import io.grapevine.job.Version;
 import io.grapevine.libp2p.host.DialException;
@@ -247,7 +247,7 @@ public record NetworkCheck(
   private Optional<PeerCheckup> ask(PeerId peer, List<Finding> found) {
     try {
       long before = clock.millis();
-      Checkup said = Checkups.ask(host, peer);
+      Checkup said = DiagnosticProtocol.ask(host, peer);
       long inTime = Math.clamp(said.getTime(), before, Math.max(before, clock.millis()));
       way(peer).ifPresent(found::add);
       return Optional.of(new PeerCheckup(peer, said, said.getTime() / 1000 - inTime / 1000));
@@ -271,12 +271,12 @@ public record NetworkCheck(
 
   /** What is in the way to a peer that is connected all the same. */
   private Optional<Finding> way(PeerId peer) {
-    if (Checkups.observed(host, peer).isEmpty()) {
+    if (DiagnosticProtocol.observed(host, peer).isEmpty()) {
       String effect = "Jobs pass through another member, which is slower.";
       return diagnose(peer).map(why -> about(peer, Severity.NOTE, effect, why));
     }
-    return Checkups.port(host, peer)
-        .filter(port -> membership.isPrivate() && Knock.at(port) != Knock.OPEN)
+    return DiagnosticProtocol.port(host, peer)
+        .filter(port -> membership.isPrivate() && PortState.probe(port) != PortState.OPEN)
         .map(port -> about(peer, Severity.NOTE, "Jobs still reach it.", blocked(peer, port)));
   }
 

@@ -93,7 +93,7 @@ public final class HttpForwardHandler implements ReadinessReporter {
         .or(this::pause)
         .map(Readiness::unavailable)
         .orElseGet(
-            () -> slots.limit(breaker.isClosed() ? ready : ready.withSlots(1, ready.variant())));
+            () -> slots.limit(breaker.isClosed() ? ready : ready.withSlots(1, ready.subtype())));
   }
 
   private Optional<String> pause() {

@@ -8,8 +8,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grapevine.coordination.ChildList;
 import io.grapevine.job.Content;
 import io.grapevine.job.ListTypes;
+import io.grapevine.rest.binding.RequestBinder;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.testing.JobSamples;
+import jakarta.validation.Validation;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -17,6 +19,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class BatchItemsTest {
+  private static final RequestBinder BINDER =
+      new RequestBinder(Validation.buildDefaultValidatorFactory().getValidator());
+
   @Test
   void commonMembersAreStoredOnceAndReachEachItem() throws IOException {
     Content batch = read("{'common':{'a':1.10},'items':[{'b':2},{\n}]}");
@@ -49,6 +54,6 @@ class BatchItemsTest {
   }
 
   private static Content read(String body) {
-    return BatchItems.ofDocument(body.replace('\'', '"').getBytes(UTF_8)).content();
+    return BINDER.bind(body.replace('\'', '"').getBytes(UTF_8), BatchItems.class).content();
   }
 }

@@ -11,6 +11,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.FakeMembers;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.RestTest;
+import io.grapevine.rest.access.AccessRules;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import java.io.ByteArrayInputStream;
@@ -34,6 +35,7 @@ class HostileRequesterTest extends RestTest {
 
   @Autowired private JobViews views;
   @Autowired private Callers callers;
+  @Autowired private AccessRules rules;
   private final FakeMembers members = new FakeMembers();
 
   @Test
@@ -116,6 +118,7 @@ class HostileRequesterTest extends RestTest {
             members,
             new Answering(headers, body),
             callers,
+            rules,
             new BatchKinds(List.of()),
             properties())
         .forwardKnown(job, false, request, response);

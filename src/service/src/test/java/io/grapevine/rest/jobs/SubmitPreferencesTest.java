@@ -2,8 +2,8 @@ package io.grapevine.rest.jobs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.JournalException;
-import io.grapevine.coordination.StoreTrouble;
+import io.grapevine.coordination.StoreAccessException;
+import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobOptions;
@@ -165,7 +165,7 @@ class SubmitPreferencesTest extends RestTest {
 
   @Test
   void unavailableStoreAnswersWithRetryAfter() throws Exception {
-    service.answerNext(new Submission.StorageUnavailable(StoreTrouble.FULL, Duration.ofSeconds(3)));
+    service.answerNext(new Submission.StorageUnavailable(StoreFault.FULL, Duration.ofSeconds(3)));
 
     HttpResponse<String> response = submit(ECHO);
 
@@ -176,7 +176,7 @@ class SubmitPreferencesTest extends RestTest {
   @Test
   void unreadableStoreAnswersWithRetryAfter() throws Exception {
     Job job = service.given("echo", "1", Map.of());
-    service.failWith(new JournalException("disk of io.grapevine is full"));
+    service.failWith(new StoreAccessException("disk of io.grapevine is full"));
 
     HttpResponse<String> response = get("/api/v1/jobs/" + job.id());
 
@@ -192,7 +192,7 @@ class SubmitPreferencesTest extends RestTest {
 
   @Test
   void acceptedJobIsAnsweredEvenIfTheStoreFailsAfterwards() throws Exception {
-    service.failAfterSubmission(new JournalException("the database is gone"));
+    service.failAfterSubmission(new StoreAccessException("the database is gone"));
 
     HttpResponse<String> response = submit(ECHO, "Prefer", "wait=1");
 

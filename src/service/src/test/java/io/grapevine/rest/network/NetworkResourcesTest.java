@@ -11,7 +11,7 @@ import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.job.message.OutcomeEnvelope;
-import io.grapevine.job.message.Variant;
+import io.grapevine.job.message.Subtype;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Load;
 import io.grapevine.libp2p.peer.PeerId;
@@ -210,9 +210,9 @@ class NetworkResourcesTest extends RestTest {
             new Load(1, 0, 4, 0.5, 0.25),
             "1.0",
             List.of(
-                new Variant(
+                new Subtype(
                     new WorkType("chat"), "llama3:8b", Attributes.of(Map.of("loaded", "false"))),
-                new Variant(
+                new Subtype(
                     new WorkType("print"), "no-model", Attributes.of(Map.of("server", "Ollama")))),
             Attributes.of(Map.of("cpus", "8"))),
         JobStories.NOW,

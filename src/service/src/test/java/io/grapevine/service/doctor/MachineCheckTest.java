@@ -2,7 +2,7 @@ package io.grapevine.service.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.coordination.monitoring.Finding.Severity;
 import java.nio.file.Path;
@@ -17,7 +17,7 @@ class MachineCheckTest {
   void machineThatIsOffDutyIsInOrder(@TempDir Path data) {
     List<Finding> found =
         new MachineCheck(
-                () -> JobJournal.Health.FINE,
+                () -> JobStore.Health.FINE,
                 data,
                 () -> Optional.of("this machine accepts jobs from 22:00-07:00 only"),
                 Map::of)

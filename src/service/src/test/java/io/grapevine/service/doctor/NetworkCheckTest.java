@@ -12,9 +12,9 @@ import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.membership.Rights;
+import io.grapevine.network.membership.JoinClient;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
-import io.grapevine.network.membership.Newcomer;
 import io.grapevine.testing.NoArchive;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -54,7 +54,7 @@ class NetworkCheckTest {
       if (machines.isEmpty()) {
         Membership.found(keys, file);
       } else {
-        Newcomer.join(machines.getFirst().membership.invite(Rights.FULL), keys, file);
+        JoinClient.join(machines.getFirst().membership.invite(Rights.FULL), keys, file);
       }
       membership = Membership.load(keys, file, clock);
       names = new PeerNames(keys.peerId(), name, new NoArchive());
@@ -68,7 +68,7 @@ class NetworkCheckTest {
               .build();
       host.start();
       membership.serve(host, names);
-      Checkups.serve(host, clock, true);
+      DiagnosticProtocol.serve(host, clock, true);
       for (Machine other : machines) {
         names.heard(other.keys.peerId(), other.names.own(), Instant.EPOCH);
         other.names.heard(keys.peerId(), name, Instant.EPOCH);

@@ -1,6 +1,6 @@
 package io.grapevine.starter.settings;
 
-import io.grapevine.storage.jobs.JournalConfig;
+import io.grapevine.storage.jobs.JobStoreConfig;
 import io.grapevine.storage.sql.DatabaseConfig;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -42,8 +42,8 @@ public record StorageProperties(
     return DatabaseConfig.of(url, user, password).inSchema(schema);
   }
 
-  public JournalConfig toJournal() {
-    return new JournalConfig(keptFor, deadKeptFor, maxKept, maxKeptSize.toBytes(), lease, true);
+  public JobStoreConfig toJobStore() {
+    return new JobStoreConfig(keptFor, deadKeptFor, maxKept, maxKeptSize.toBytes(), lease, true);
   }
 
   /** Without the password. */

@@ -1,0 +1,99 @@
+package io.grapevine.jvmlibp2p;
+
+import static java.util.stream.Collectors.groupingBy;
+
+import io.grapevine.libp2p.host.Swarm;
+import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.libp2p.peer.PeerId;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * The recurring work that the library leaves to its user: it redials the bootstrap peers, and
+ * reopens lost gossip streams. Each bootstrap peer has its own virtual thread, so a dial that hangs
+ * delays no other.
+ */
+final class Reconnector implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Reconnector.class);
+  private static final Duration DIAL_LIMIT = Duration.ofSeconds(10);
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+
+  /** The pause after a failed dial doubles up to this. */
+  private static final Duration MAX_BACKOFF = Duration.ofSeconds(16);
+
+  private final List<Thread> threads = new ArrayList<>();
+
+  private interface Loop {
+    void run() throws InterruptedException;
+  }
+
+  /**
+   * @param bootstrap addresses that end in a peer id; the host's own id is skipped, so that all
+   *     machines can have the same list
+   * @param repairGossip is called once a second
+   */
+  synchronized void start(Swarm host, List<Multiaddr> bootstrap, Runnable repairGossip) {
+    Map<PeerId, List<Multiaddr>> peers =
+        bootstrap.stream().collect(groupingBy(address -> PeerId.at(address).orElseThrow()));
+    peers.remove(host.peerId());
+    peers.forEach(
+        (peer, addresses) -> start("jvm-libp2p-dial", () -> redial(host, peer, addresses)));
+    start("jvm-libp2p-repair", () -> repeat(repairGossip));
+  }
+
+  private void start(String name, Loop loop) {
+    Runnable untilClosed =
+        () -> {
+          try {
+            loop.run();
+          } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
+          }
+        };
+    threads.add(Thread.ofVirtual().name(name).start(untilClosed));
+  }
+
+  private static void redial(Swarm host, PeerId peer, List<Multiaddr> addresses)
+      throws InterruptedException {
+    long pauseMillis = INTERVAL.toMillis();
+    while (true) {
+      try {
+        host.connect(peer, addresses, DIAL_LIMIT);
+        pauseMillis = INTERVAL.toMillis();
+      } catch (IOException failed) {
+        boolean isFirst = pauseMillis == INTERVAL.toMillis();
+        LOG.atLevel(isFirst && !Thread.currentThread().isInterrupted() ? Level.INFO : Level.DEBUG)
+            .log(
+                "The peer at {} was not reached and will be tried again: {}",
+                addresses,
+                failed.getMessage());
+        pauseMillis = Math.min(2 * pauseMillis, MAX_BACKOFF.toMillis());
+      }
+      // With jitter, two peers that list each other rarely dial at the same moment.
+      Thread.sleep(ThreadLocalRandom.current().nextLong(pauseMillis / 2, pauseMillis));
+    }
+  }
+
+  private static void repeat(Runnable repairGossip) throws InterruptedException {
+    while (true) {
+      Thread.sleep(INTERVAL);
+      try {
+        repairGossip.run();
+      } catch (RuntimeException failed) {
+        LOG.debug("The gossip streams were not checked this time", failed);
+      }
+    }
+  }
+
+  @Override
+  public synchronized void close() {
+    threads.forEach(Thread::interrupt);
+  }
+}

@@ -1,0 +1,268 @@
+package io.grapevine.coordination;
+
+import io.grapevine.coordination.machine.DiskRoom;
+import io.grapevine.job.Content;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Digest;
+import io.grapevine.scheduler.SchedulerEffect;
+import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Port: stores jobs, their histories and results. Safe for use by many threads. Methods that return
+ * a future never wait for the disk; the others may.
+ *
+ * <p>A write has no timeout. Its future completes when the store is done with it, so a caller that
+ * times out must stop waiting without completing the future. A write that reports a failure may
+ * still have been committed; call {@link #unfinished} to find out.
+ */
+public interface JobStore extends JobReader, AutoCloseable {
+  /**
+   * The history length beyond which repetitive entries are dropped. The number of other entries is
+   * bounded by the job's attempt limit.
+   */
+  int MAX_HISTORY = 1_000;
+
+  /**
+   * Stores a large payload ahead of its job, so that writing it does not delay {@link #admit}. This
+   * method blocks on the disk. The payload is deleted after some minutes if no job refers to it.
+   *
+   * @return the stored content, to be used as the job's payload
+   * @throws StoreAccessException if it cannot be stored
+   */
+  default Content keep(Content payload) {
+    return payload;
+  }
+
+  /**
+   * Adds a new job as claimed by this requester, unless the idempotency key was used before. Never
+   * waits for the disk. Entries of this job that are appended before the future is completed are
+   * written after it, or fail.
+   *
+   * @param key absent if the client gave none
+   * @param award the second entry of the history, which is stored atomically with the first; absent
+   *     if the job has to wait for a slot
+   * @return accepted when the job is durable and can be read; repeated or a conflict if the key is
+   *     known; failed with {@link StoreAccessException} when it cannot be kept, and with {@link
+   *     AwardRefusedException} when it was stored without its award
+   */
+  CompletableFuture<Submission> admit(
+      JobEvent.Submitted event, @Nullable Key key, JobEvent.@Nullable Awarded award);
+
+  /**
+   * Like {@link #admit}, but leaves the job to whichever requester has a slot for it once it is
+   * due. If another job has its unique key, the answer repeats that job.
+   */
+  CompletableFuture<Submission> enqueue(JobEvent.Submitted event, @Nullable Key key);
+
+  /**
+   * Like {@link #enqueue}, for several jobs that are stored all or not at all.
+   *
+   * @param keys one for each job, or none
+   * @return the id of each job, or of the job that has its unique key; empty if one of the
+   *     idempotency keys was used before, so that nothing is stored
+   */
+  CompletableFuture<List<JobId>> enqueueAll(List<JobEvent.Submitted> events, List<Key> keys);
+
+  /**
+   * Claims and awards the first jobs of a lane. Never waits. The {@link Ownership} gets exactly one
+   * {@link SchedulerEvent.Claimed} in answer, before which the lane must not be claimed again.
+   */
+  void claim(SchedulerEffect.Claim claim);
+
+  /**
+   * Gives up the claim on a job that has no worker, after all its entries. Never waits.
+   *
+   * @param pause for which no requester claims it; may be zero
+   */
+  CompletableFuture<Void> giveBack(JobId job, Duration pause);
+
+  /** Whether this requester has claimed the job, and it is not over. Never waits. */
+  boolean isClaimed(JobId job);
+
+  /**
+   * The answer of {@link #admit} for a request with this key, if the key was used before.
+   *
+   * @param request makes the repeated request's job with a given id. It stands in for a job that
+   *     has been deleted, of which the store knows only the id, the times and the status
+   */
+  Optional<Submission> recall(Key key, Function<JobId, JobSpec> request);
+
+  /** The job for which an idempotency key was used, whatever its request was. */
+  Optional<JobId> jobOf(Key key);
+
+  /**
+   * Adds entries to the history of one job, in one write. Never waits. Entries of one job are kept
+   * in the order in which they were added.
+   *
+   * @param result comes with the event that concludes the job
+   * @return completed when the entries are durable and can be read; failed with {@link
+   *     StoreAccessException} when they cannot be kept, also for a job that is finished or unknown
+   *     here
+   */
+  CompletableFuture<Void> appendAll(List<JobEvent> events, @Nullable Content result);
+
+  /** Like {@link #appendAll}, for one entry. */
+  default CompletableFuture<Void> append(JobEvent event, @Nullable Content result) {
+    return appendAll(List.of(event), result);
+  }
+
+  /**
+   * Stores cancellations in one commit. The requester that has a job, or gets it next, carries its
+   * cancellation out.
+   *
+   * @throws StoreAccessException if it is not durable after some seconds
+   */
+  default void requestCancellations(List<CancelRequested> requests) {}
+
+  /**
+   * Makes a job due that waits for a time in the store, or pauses at another requester. Waits for
+   * the store.
+   */
+  void makeDue(JobId id);
+
+  /** See {@link CoordinationService#delete}. */
+  Set<JobId> delete(List<JobId> ids);
+
+  /**
+   * Applies the rules of its queue to a live job, whose awards are not stored. This waits for the
+   * store only if there is a rate limit.
+   *
+   * @return why the job must not start; empty if it may, and it is counted then
+   */
+  default Optional<Submission> startLive(WorkType type) {
+    return Optional.empty();
+  }
+
+  /**
+   * Fails the write of an award, and of the entries behind it, while the job's queue is paused or
+   * at its rate limit. As after any failed write, the job has to be read again.
+   */
+  final class AwardRefusedException extends RuntimeException {
+    public AwardRefusedException() {
+      super("the rules of the queue allow no start now", null, false, false);
+    }
+  }
+
+  /** The payload of a job, also when it is over; empty if there is no such job. */
+  Optional<Content> payload(JobId id);
+
+  /** The histories of all unfinished jobs that this requester has claimed, the oldest job first. */
+  default List<List<JobEvent>> unfinished() {
+    return unfinished(_ -> true);
+  }
+
+  /** The stored cancellations of the jobs that this requester has claimed. */
+  default List<CancelRequested> cancellations() {
+    return List.of();
+  }
+
+  /**
+   * Returns the histories of the unfinished jobs that match the predicate. It first waits until no
+   * failed write can still commit, so the histories are authoritative. After a write has failed,
+   * the store rejects further entries for that job until this method has read its history. A job
+   * whose history is damaged is marked as failed, and is returned once with that outcome.
+   *
+   * @throws StoreAccessException if the store cannot be written or read now
+   */
+  List<List<JobEvent>> unfinished(Predicate<JobId> wanted);
+
+  /**
+   * Claims this requester's jobs for this process, and later those of dead requesters on the same
+   * store. Called once, before {@link #unfinished}.
+   */
+  void own(Ownership ownership);
+
+  /** Whether entries can be stored now. */
+  Health health();
+
+  /** The defaults of a type's queue, as of about a second ago. Never waits. */
+  default Queues.Defaults defaultsOf(WorkType type) {
+    return Queues.Defaults.NONE;
+  }
+
+  /** The room on the store's disk. It may wait for a moment. */
+  default DiskRoom room() {
+    return DiskRoom.UNKNOWN;
+  }
+
+  /** Whether a write has been waiting for seconds. */
+  default boolean isBehind() {
+    return false;
+  }
+
+  /** Whether jobs survive the end of the process, so that unfinished ones can stay in the store. */
+  default boolean isDurable() {
+    return true;
+  }
+
+  /** Flushes the pending writes and releases this requester's claim on its jobs. */
+  @Override
+  void close();
+
+  /** Whether an event is added to a history of this length. */
+  static boolean isKept(JobEvent event, int entries) {
+    // A job that has reported much progress must still be able to say that its worker is silent.
+    return entries < (event instanceof JobEvent.ContactChanged ? 2 * MAX_HISTORY : MAX_HISTORY)
+        || !event.isRepetitive();
+  }
+
+  /** Receives changes of ownership. Called on a thread of the store. */
+  interface Ownership {
+    /**
+     * Whether this peer can run further jobs: those of dead requesters, and those that wait in the
+     * store.
+     */
+    boolean takesOver();
+
+    /**
+     * Passes news of the store to the scheduler: its lanes, jobs that are claimed or lost, and
+     * cancellations, which may come more than once.
+     */
+    void report(SchedulerEvent news);
+
+    /**
+     * Reports that this requester's lease has expired, so that others may have taken over its jobs.
+     * The store now rejects its writes (fencing).
+     */
+    void lost();
+
+    /** This requester can write again. {@link JobStore#unfinished} has the jobs that are left. */
+    void regained();
+  }
+
+  /**
+   * The health of a store.
+   *
+   * @param fault what clients are told; absent if it works
+   * @param detail for an operator: what is wrong and what to do; empty if it works
+   */
+  record Health(@Nullable StoreFault fault, String detail) {
+    public static final Health FINE = new Health(null, "");
+
+    /** Whether entries can be stored. */
+    public boolean works() {
+      return fault == null;
+    }
+  }
+
+  /**
+   * The idempotency key of a request.
+   *
+   * @param value the client and its key, so that another client cannot get the job
+   * @param fingerprint digest of everything else in the request, which differs if another request
+   *     has the same key
+   */
+  record Key(String value, Digest fingerprint) {}
+}

@@ -1,0 +1,160 @@
+package io.grapevine.coordination.store;
+
+import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.Submission;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import io.grapevine.scheduler.SchedulerEffect;
+import io.grapevine.scheduler.SchedulerEvent;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes job histories asynchronously. The store's acknowledgements reach the scheduler on the loop
+ * thread, in batches.
+ */
+public final class HistoryWriter {
+  private final JobStore store;
+  private final Consumer<Runnable> loop;
+  private final Consumer<SchedulerEvent> scheduler;
+  private final Queue<SchedulerEvent> answers = new ConcurrentLinkedQueue<>();
+  private final AtomicBoolean posted = new AtomicBoolean();
+
+  /**
+   * Writes to this store.
+   *
+   * @param loop runs something on the loop thread
+   * @param scheduler called on the loop thread; during {@link #write} if the store keeps the entry
+   *     at once
+   */
+  public HistoryWriter(
+      JobStore store, Consumer<Runnable> loop, Consumer<SchedulerEvent> scheduler) {
+    this.store = store;
+    this.loop = loop;
+    this.scheduler = scheduler;
+  }
+
+  /** Appends entries of one job. */
+  public void write(List<SchedulerEffect.Write> writes) {
+    List<JobEvent> events = writes.stream().map(SchedulerEffect.Write::event).toList();
+    CompletableFuture<Void> written =
+        attempt(() -> store.appendAll(events, writes.getLast().result()));
+    answer(
+        events.getFirst().job(),
+        writes.stream().map(SchedulerEffect.Write::write).toList(),
+        written);
+  }
+
+  /** Returns a job to the store. */
+  public void giveBack(SchedulerEffect.GiveBack it) {
+    answer(it.job(), List.of(it.write()), attempt(() -> store.giveBack(it.job(), it.pause())));
+  }
+
+  private void answer(JobId job, List<Long> writes, CompletableFuture<Void> written) {
+    Consumer<SchedulerEvent> receiver = receiver(written);
+    var _ =
+        written.whenComplete(
+            (_, failure) ->
+                writes.forEach(write -> receiver.accept(eventFor(job, write, failure))));
+  }
+
+  private static SchedulerEvent eventFor(JobId job, long write, @Nullable Throwable failure) {
+    if (failure == null) {
+      return new SchedulerEvent.Stored(job, write);
+    }
+    return isRefusal(failure)
+        ? new SchedulerEvent.AwardRefused(job, write)
+        : new SchedulerEvent.StoreFailed(job, write);
+  }
+
+  private static boolean isRefusal(Throwable failure) {
+    return (failure instanceof CompletionException ? failure.getCause() : failure)
+        instanceof JobStore.AwardRefusedException;
+  }
+
+  /**
+   * Adds a job, in one atomic write with its award if it has one.
+   *
+   * @param key absent if the client gave none
+   * @param award the write of its {@link JobEvent.Awarded}; absent if it has none yet
+   * @return the store's answer, which the scheduler gets first
+   */
+  public CompletableFuture<Submission> admit(
+      long write,
+      JobEvent.Submitted entry,
+      JobStore.@Nullable Key key,
+      SchedulerEffect.@Nullable Write award) {
+    JobEvent.Awarded first = award == null ? null : (JobEvent.Awarded) award.event();
+    CompletableFuture<Submission> written = attempt(() -> store.admit(entry, key, first));
+    Consumer<SchedulerEvent> receiver = receiver(written);
+    CompletableFuture<Submission> admitted =
+        written.exceptionallyCompose(
+            failure ->
+                isRefusal(failure)
+                    ? CompletableFuture.completedFuture(
+                        new Submission.Accepted(Job.submitted(entry)))
+                    : written);
+    return admitted.whenComplete(
+        (admission, failure) -> {
+          if (failure != null) {
+            receiver.accept(new SchedulerEvent.StoreFailed(entry.job(), write));
+          } else if (admission instanceof Submission.Accepted) {
+            receiver.accept(new SchedulerEvent.Stored(entry.job(), write));
+          } else {
+            receiver.accept(new SchedulerEvent.Duplicate(entry.job()));
+          }
+          if (award != null) {
+            receiver.accept(
+                admission instanceof Submission.Accepted
+                    ? eventFor(
+                        entry.job(),
+                        award.write(),
+                        written.isCompletedExceptionally() ? written.exceptionNow() : null)
+                    : new SchedulerEvent.StoreFailed(entry.job(), award.write()));
+          }
+        });
+  }
+
+  /**
+   * Turns an exception into a failed future. The scheduler must get an answer to every write, or
+   * the job would wait for ever.
+   */
+  private static <T> CompletableFuture<T> attempt(Supplier<CompletableFuture<T>> writing) {
+    try {
+      return writing.get();
+    } catch (RuntimeException | VirtualMachineError refused) {
+      return CompletableFuture.failedFuture(refused);
+    }
+  }
+
+  /**
+   * Chooses how to deliver the answer: directly if the write is already complete, since the caller
+   * is on the loop thread, and otherwise by posting it to the loop.
+   */
+  private Consumer<SchedulerEvent> receiver(CompletableFuture<?> written) {
+    return written.isDone() ? scheduler : this::post;
+  }
+
+  private void post(SchedulerEvent answer) {
+    answers.add(answer);
+    if (posted.compareAndSet(false, true)) {
+      loop.accept(this::deliver);
+    }
+  }
+
+  private void deliver() {
+    posted.set(false);
+    SchedulerEvent answer;
+    while ((answer = answers.poll()) != null) {
+      scheduler.accept(answer);
+    }
+  }
+}

@@ -1,0 +1,70 @@
+package io.grapevine.coordination.store;
+
+import io.grapevine.job.AttemptEnd;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobStatus;
+import io.grapevine.job.Outcome;
+import io.grapevine.job.Receipt;
+import io.grapevine.job.Usage;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The stored form of an attempt that simply succeeds. Its start, its end and the outcome are
+ * derived from these values and from its award.
+ *
+ * @param startedAt absent if the start was stored earlier
+ * @param result the digest in the worker's receipt
+ */
+public record Success(
+    @Nullable Instant startedAt, Instant at, Digest result, Usage usage, long reward) {
+
+  /** The form of these last events of a job; empty unless exactly they can be derived from it. */
+  public static Optional<Success> of(List<JobEvent> events, Job job) {
+    Outcome outcome = job.outcome();
+    Receipt receipt = outcome == null ? null : outcome.receipt();
+    if (outcome == null || receipt == null || job.attempts().isEmpty()) {
+      return Optional.empty();
+    }
+    Instant startedAt = events.getFirst() instanceof JobEvent.AttemptStarted it ? it.at() : null;
+    return Optional.of(
+            new Success(
+                startedAt,
+                events.getLast().at(),
+                receipt.result(),
+                receipt.usage(),
+                outcome.reward()))
+        .filter(it -> it.events(job).equals(events));
+  }
+
+  /** Derives the events for the latest attempt of a job. */
+  public List<JobEvent> events(Job job) {
+    Job.Attempt last = job.attempts().getLast();
+    Receipt receipt =
+        new Receipt(
+            last.id(), job.requester(), last.worker(), result, usage, Bytes.wrap(new byte[0]));
+    Outcome outcome =
+        new Outcome(
+            job.id(),
+            job.spec().type(),
+            JobStatus.SUCCEEDED,
+            job.requester(),
+            last.worker(),
+            job.attempts().size(),
+            null,
+            receipt,
+            reward);
+    JobEvent ended =
+        new JobEvent.AttemptEnded(job.id(), at, last.id(), AttemptEnd.SUCCEEDED, "", null);
+    JobEvent concluded = new JobEvent.Concluded(job.id(), at, outcome);
+    return startedAt == null
+        ? List.of(ended, concluded)
+        : List.of(
+            new JobEvent.AttemptStarted(job.id(), startedAt, last.id(), true), ended, concluded);
+  }
+}

@@ -1,0 +1,263 @@
+package io.grapevine.network.membership;
+
+import com.google.protobuf.ByteString;
+import io.grapevine.job.data.Digest;
+import io.grapevine.libp2p.host.DialException;
+import io.grapevine.libp2p.host.DialException.Reason;
+import io.grapevine.libp2p.host.Host;
+import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.pnet.Greeting;
+import io.grapevine.libp2p.pnet.PreSharedKey;
+import io.grapevine.libp2p.pnet.PrivateNetwork;
+import io.grapevine.membership.Invitation;
+import io.grapevine.membership.MemberList;
+import io.grapevine.membership.MembershipException;
+import io.grapevine.membership.Statement;
+import io.grapevine.network.wire.MemberMessage;
+import io.grapevine.network.wire.WireFields;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Redeems an invitation at the machine that made it, before the peer of this machine starts. */
+public final class JoinClient {
+  private static final Duration LIMIT = Duration.ofSeconds(20);
+
+  private static final Set<Reason> SILENT =
+      Set.of(Reason.NO_ADDRESS, Reason.TIMEOUT, Reason.REFUSED);
+
+  private JoinClient() {}
+
+  /**
+   * Replaces the network in a file by that of an invitation. If this machine is a member of that
+   * network already, it keeps what it knows and learns the current addresses of the inviter. The
+   * file stays as it is on a failure.
+   *
+   * @throws MembershipException if the inviter refuses, or another peer answers
+   * @throws DialException if no peer answers within 20 seconds
+   * @throws IOException if the file cannot be written
+   */
+  public static void join(Invitation invitation, KeyPair identity, MembershipFile file)
+      throws MembershipException, IOException {
+    Invitation.Ticket ticket = invitation.ticket();
+    NetworkState state = NetworkState.of(List.of(invitation.key()));
+    if (ticket != null) {
+      MemberList list = accepted(ask(invitation, ticket, identity), ticket, identity.peerId());
+      NetworkState known = read(file).orElse(state);
+      MemberList before = known.list();
+      state =
+          before != null && hasStayedMember(identity.peerId(), before, list)
+              ? known.withList(list.with(before.statements()))
+              : state.withList(list);
+    } else if (isMember(invitation, identity.peerId(), file)) {
+      state = file.load();
+    }
+    file.save(
+        state.joined(
+            invitation.addresses().stream()
+                .map(one -> one.withPeer(invitation.inviter().toMultihash()))
+                .toList(),
+            poolProof(ticket, identity.peerId())));
+  }
+
+  private static @Nullable Statement poolProof(Invitation.@Nullable Ticket ticket, PeerId self) {
+    return ticket != null && ticket.isPool() ? MemberList.poolProof(ticket, self) : null;
+  }
+
+  /**
+   * Whether the file shows a peer as a member of the network of an invitation. The key is no proof,
+   * since removed machines have it.
+   */
+  public static boolean isMember(Invitation invitation, PeerId self, MembershipFile file) {
+    Optional<Digest> invited =
+        Optional.ofNullable(invitation.ticket()).map(Invitation.Ticket::network);
+    return read(file)
+        .filter(known -> known.keys().contains(invitation.key()))
+        .filter(known -> Optional.ofNullable(known.list()).map(MemberList::id).equals(invited))
+        .filter(
+            known -> known.list() == null || known.list().rightsOf(known.entryOf(self)).isPresent())
+        .isPresent();
+  }
+
+  /** Whether the file shows that a peer has used this very invitation, so that it is spent. */
+  public static boolean hasRedeemed(Invitation invitation, PeerId self, MembershipFile file) {
+    Invitation.Ticket ticket = invitation.ticket();
+    Statement proof = poolProof(ticket, self);
+    if (proof != null) {
+      return read(file).map(NetworkState::poolProof).filter(proof::equals).isPresent();
+    }
+    return ticket != null
+        && read(file)
+            .map(NetworkState::list)
+            .filter(list -> list.admittedWith(Digest.of(ticket.secret().toBytes())).contains(self))
+            .isPresent();
+  }
+
+  /** Whether the file shows a peer as a member of a network that it did not found itself. */
+  public static boolean hasJoined(PeerId self, MembershipFile file) {
+    return read(file)
+        .filter(
+            known ->
+                known.list() == null
+                    || known.poolProof() != null
+                    || known.list().inviterOf(self).isPresent())
+        .isPresent();
+  }
+
+  private static Optional<NetworkState> read(MembershipFile file) {
+    try {
+      return Optional.of(file.load());
+    } catch (IOException missingOrBroken) {
+      return Optional.empty(); // Joining is the remedy for both.
+    }
+  }
+
+  /** A machine that was removed begins anew, without its old addresses and invitations. */
+  private static boolean hasStayedMember(PeerId self, MemberList before, MemberList after) {
+    return before.id().equals(after.id())
+        && before.members().contains(self)
+        && Objects.equals(before.removalCounts().get(self), after.removalCounts().get(self));
+  }
+
+  private static MemberMessage ask(
+      Invitation invitation, Invitation.Ticket ticket, KeyPair identity)
+      throws MembershipException, DialException {
+    if (invitation.inviter().equals(identity.peerId())) {
+      throw new MembershipException(
+          "This machine made the invitation, or has a copy of its data. Run serve --join on the new"
+              + " machine, in a folder of its own.");
+    }
+    Digest proof = Membership.proof(Digest.of(ticket.secret().toBytes()), identity.peerId());
+    Request request =
+        new Request(
+            invitation.key(),
+            MemberCodec.message(
+                    Optional.ofNullable(poolProof(ticket, identity.peerId())).stream().toList())
+                .setSecret(ByteString.copyFrom(proof.toBytes()))
+                .build());
+    String failure = "it takes no invitations";
+    try (Host host = Host.builder().keyPair(identity).network(request).build()) {
+      host.start();
+      dial(host, invitation, request);
+    } catch (IOException failed) {
+      if (request.answer == null
+          && failed instanceof DialException dial
+          && SILENT.contains(dial.reason())) {
+        throw dial;
+      }
+      failure = failed.getMessage();
+    }
+    MemberMessage answer = request.answer;
+    if (answer == null) {
+      throw new MembershipException(
+          ("The address of the inviting machine has changed, or it has a new network (%s). Run"
+                  + " invite again.")
+              .formatted(failure));
+    }
+    return answer;
+  }
+
+  /**
+   * Dials the inviter. If another peer answers, the inviter may be an application, for which any
+   * instance can stand.
+   */
+  private static void dial(Host host, Invitation invitation, Request request) throws IOException {
+    try {
+      host.connect(invitation.inviter(), invitation.addresses(), LIMIT);
+    } catch (DialException failed) {
+      for (Multiaddr address : invitation.addresses()) {
+        if (request.answer == null && !SILENT.contains(failed.reason())) {
+          try {
+            host.connect(address, LIMIT);
+          } catch (IOException also) {
+            failed.addSuppressed(also);
+          }
+        }
+      }
+      throw failed;
+    }
+  }
+
+  private static MemberList accepted(MemberMessage answer, Invitation.Ticket ticket, PeerId self)
+      throws MembershipException {
+    String refusal =
+        switch (answer.getVerdict()) {
+          case MEMBER_VERDICT_ADMITTED -> null;
+          case MEMBER_VERDICT_INVITATION_USED ->
+              "The invitation was used already. Run invite again: each machine needs its own line."
+                  + " If you did not use it, run members there and remove the stranger.";
+          case MEMBER_VERDICT_INVITATION_EXPIRED ->
+              "The invitation is not valid any more; it works for a day, and until"
+                  + " a machine is removed. Run invite again.";
+          case MEMBER_VERDICT_NO_MEMBER ->
+              "The pool of this invitation was removed. Run invite --pool again.";
+          default -> "The inviting machine cannot store a further member. Its log says why.";
+        };
+    if (refusal != null) {
+      throw new MembershipException(refusal);
+    }
+    try {
+      MemberList list = MemberList.of(MemberCodec.statements(answer));
+      WireFields.require(
+          list.id().equals(ticket.network())
+              && list.rightsOf(ticket.isPool() ? ticket.poolKey().peerId() : self).isPresent(),
+          "it does not admit this machine to the network of the invitation");
+      return list;
+    } catch (MalformedException wrong) {
+      throw new MembershipException(
+          "The answer of the inviting machine is wrong: %s. Run invite again."
+              .formatted(wrong.getMessage()));
+    }
+  }
+
+  /**
+   * A stub network for joining. It proves that it has the invitation in the greeting, records the
+   * answer, and then rejects the connection.
+   */
+  private static final class Request implements PrivateNetwork, Greeting {
+    private final PreSharedKey key;
+    private final MemberMessage proof;
+    private volatile @Nullable MemberMessage answer;
+
+    Request(PreSharedKey key, MemberMessage proof) {
+      this.key = key;
+      this.proof = proof;
+    }
+
+    @Override
+    public List<PreSharedKey> keys() {
+      return List.of(key);
+    }
+
+    @Override
+    public Optional<Greeting> greeting() {
+      return Optional.of(this);
+    }
+
+    @Override
+    public boolean admits(PeerId peer, PreSharedKey used) {
+      return false;
+    }
+
+    @Override
+    public String protocol() {
+      return MemberGreeting.PROTOCOL;
+    }
+
+    @Override
+    public void exchange(PeerId peer, boolean outbound, InputStream in, OutputStream out)
+        throws IOException {
+      WireFields.send(out, proof.toBuilder());
+      answer = WireFields.read(in, MemberMessage.parser(), MemberCodec.MAX_LIST_BYTES);
+    }
+  }
+}

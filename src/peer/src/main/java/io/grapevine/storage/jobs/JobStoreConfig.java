@@ -1,0 +1,45 @@
+package io.grapevine.storage.jobs;
+
+import java.time.Duration;
+
+/**
+ * Limits of a store.
+ *
+ * @param keptFor how long jobs that have succeeded are kept
+ * @param deadKeptFor how long the other finished jobs are kept
+ * @param maxKept most jobs that are kept of each of these two groups
+ * @param maxKeptBytes most bytes of payloads and results in each group
+ * @param lease time after which others take over the unfinished jobs of a silent requester
+ * @param mayBeShared whether another requester can open the database while this one runs
+ */
+public record JobStoreConfig(
+    Duration keptFor,
+    Duration deadKeptFor,
+    long maxKept,
+    long maxKeptBytes,
+    Duration lease,
+    boolean mayBeShared) {
+  /**
+   * Creates the limits for a database that may be shared, and that keeps all finished jobs equally
+   * long.
+   */
+  public JobStoreConfig(Duration keptFor, long maxKept, long maxKeptBytes, Duration lease) {
+    this(keptFor, keptFor, maxKept, maxKeptBytes, lease, true);
+  }
+
+  /** Returns a copy for a database that only this requester has open. */
+  public JobStoreConfig unshared() {
+    return new JobStoreConfig(keptFor, deadKeptFor, maxKept, maxKeptBytes, lease, false);
+  }
+
+  /** Returns a copy whose retention limits are capped at these values. */
+  public JobStoreConfig atMost(long jobs, long bytes) {
+    return new JobStoreConfig(
+        keptFor,
+        deadKeptFor,
+        Math.min(maxKept, jobs),
+        Math.min(maxKeptBytes, bytes),
+        lease,
+        mayBeShared);
+  }
+}

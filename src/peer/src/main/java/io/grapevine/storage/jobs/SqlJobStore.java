@@ -1,0 +1,769 @@
+package io.grapevine.storage.jobs;
+
+import static io.grapevine.storage.jobs.StoreFailures.accessException;
+import static io.grapevine.storage.jobs.StoreFailures.cause;
+import static io.grapevine.storage.jobs.StoreFailures.read;
+import static java.util.Objects.requireNonNull;
+
+import io.grapevine.coordination.JobLogs;
+import io.grapevine.coordination.JobPage;
+import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.JobTrees;
+import io.grapevine.coordination.Queues;
+import io.grapevine.coordination.SharedStore;
+import io.grapevine.coordination.StoreAccessException;
+import io.grapevine.coordination.StoreFault;
+import io.grapevine.coordination.StoredQueue;
+import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.machine.DiskRoom;
+import io.grapevine.job.CallbackStatus;
+import io.grapevine.job.Content;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.JobStatus;
+import io.grapevine.job.ListTypes;
+import io.grapevine.job.WorkType;
+import io.grapevine.scheduler.SchedulerEffect;
+import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
+import io.grapevine.scheduler.queue.Lanes;
+import io.grapevine.storage.jobs.JobTables.KeyTakenException;
+import io.grapevine.storage.jobs.JobTables.KeyUse;
+import io.grapevine.storage.jobs.JobTables.NewJob;
+import io.grapevine.storage.jobs.UnfinishedJob.Change;
+import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.GroupWriter;
+import io.grapevine.storage.sql.LargeContents;
+import io.grapevine.storage.sql.StoreException;
+import io.grapevine.storage.sql.Write;
+import io.grapevine.storage.sql.WriteBatch;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The store in SQL: one row for what a client has submitted, and one for the job's state, its
+ * result and its history of events.
+ *
+ * <p>The history is the truth, and the state of a job is its fold. The other columns repeat what
+ * jobs are searched by, and say where a job waits. A job that no requester has claimed is in the
+ * store alone. The {@linkplain Claims claimed} jobs of this requester and those that finished last
+ * are also in the {@link JobCache}, so most reads need no query.
+ *
+ * <p>Appending never waits for the disk, so an {@link UnfinishedJob} has two states: the one that
+ * is durable, and the one after all pending events. New events are checked against the second, and
+ * readers see only the first. For example, the scheduler appends the end of an attempt and the
+ * outcome in quick succession, and until their commit a client still reads {@code RUNNING}. So a
+ * client never sees a state that a crash could take back.
+ *
+ * <p>If a write fails, its job is marked as <em>broken</em>, and all its later events fail too. The
+ * scheduler then suspends the job and reads it back through {@link #unfinished}, since a write that
+ * timed out may have succeeded after all.
+ *
+ * <p>On PostgreSQL several requesters share these tables. Each write of a claimed job is fenced by
+ * the {@link Lease} in the same transaction, so a requester whose jobs were taken over cannot add
+ * to them. Safe for use by many threads.
+ */
+public final class SqlJobStore implements JobStore {
+
+  private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
+
+  private static final Duration CANCEL_LIMIT = Duration.ofSeconds(8);
+
+  /**
+   * The idempotency keys that are being written. A second request with the same key waits here,
+   * because a conflict in the database would roll back the whole group commit.
+   */
+  private final Map<String, CompletableFuture<Void>> keys = new ConcurrentHashMap<>();
+
+  final JobStorage storage;
+  private final Database database;
+  private final GroupWriter writer;
+  private final LargeContents contents;
+  private final JobTables tables;
+  private final Claims claims;
+  private final JobCache cache;
+
+  SqlJobStore(JobStorage storage) {
+    this.storage = storage;
+    this.database = storage.database();
+    this.writer = database.writer();
+    this.contents = database.contents();
+    this.tables = storage.tables;
+    this.claims = storage.claims;
+    this.cache = storage.cache;
+  }
+
+  @Override
+  public JobTrees trees() {
+    return storage.trees;
+  }
+
+  @Override
+  public Content keep(Content payload) {
+    try {
+      return contents.write(payload, () -> true).join();
+    } catch (CompletionException unwritable) {
+      throw accessException(unwritable);
+    }
+  }
+
+  @Override
+  public CompletableFuture<Submission> admit(
+      JobEvent.Submitted event, @Nullable Key key, JobEvent.@Nullable Awarded award) {
+    return unlessRepeated(event, key, () -> insert(event, key, award));
+  }
+
+  @Override
+  public CompletableFuture<Submission> enqueue(JobEvent.Submitted event, @Nullable Key key) {
+    return unlessRepeated(
+        event,
+        key,
+        () -> enqueueIf(event, key, _ -> true).thenCompose(id -> answer(event, id.orElseThrow())));
+  }
+
+  /** The job that has the unique key is read on a thread of its own, not on the writer's. */
+  private CompletableFuture<Submission> answer(JobEvent.Submitted event, JobId id) {
+    return id.equals(event.job())
+        ? CompletableFuture.completedFuture(new Submission.Accepted(Job.submitted(event)))
+        : CompletableFuture.supplyAsync(
+            () -> new Submission.Repeated(find(id).orElseThrow()), Thread::startVirtualThread);
+  }
+
+  @Override
+  public CompletableFuture<List<JobId>> enqueueAll(
+      List<JobEvent.Submitted> events, List<Key> keys) {
+    List<NewJob> rows = new ArrayList<>();
+    for (JobEvent.Submitted event : events) {
+      rows.add(
+          unclaimed(
+              event, keep(event.spec().payload()), keys.isEmpty() ? null : keys.get(rows.size())));
+    }
+    List<JobId> ids = new ArrayList<>();
+    Write write =
+        batch -> {
+          ids.clear();
+          for (NewJob row : rows) {
+            tables.insert(batch, row, ids::add);
+          }
+        };
+    return writer
+        .submitNew(write, rows.stream().mapToLong(row -> row.payload().bytes().heapSize()).sum())
+        .handle(
+            (_, failure) -> {
+              if (failure == null) {
+                Set<JobId> answers = Set.copyOf(ids);
+                events.stream()
+                    .filter(event -> answers.contains(event.job()))
+                    .forEach(event -> storage.stored(event.spec(), event.spec().needsPromotion()));
+              } else if (!(cause(failure) instanceof KeyTakenException)) {
+                throw accessException(failure);
+              }
+              return failure == null ? ids : List.of();
+            });
+  }
+
+  /**
+   * Inserts a job in a transaction of the application, which uses this PostgreSQL database. That
+   * only adds rows, so it waits for no other transaction, and works at every isolation level. An
+   * idempotency key and predecessors are looked at after the commit, by {@link Promotion}.
+   * Inserting the same entry again changes nothing.
+   *
+   * @return to be run after the commit, so that the job starts at once and not within a second
+   */
+  public Runnable insertWith(Connection transaction, JobEvent.Submitted event, @Nullable Key key)
+      throws SQLException {
+    NewJob row = unclaimed(event, event.spec().payload(), key);
+    database.writeWith(transaction, batch -> tables.insertArrival(batch, row));
+    return () -> arrived(row);
+  }
+
+  /**
+   * Like {@link #insertWith}, for a job whose transaction has committed in another database. Never
+   * waits, and jobs are stored in the order of the calls.
+   */
+  public CompletableFuture<Void> relay(JobEvent.Submitted event, @Nullable Key key) {
+    NewJob row = unclaimed(event, event.spec().payload(), key);
+    return writer
+        .submitNew(batch -> tables.insertArrival(batch, row), row.payload().size())
+        .thenRun(() -> arrived(row));
+  }
+
+  private void arrived(NewJob row) {
+    JobOptions options = row.job().spec().options();
+    storage.stored(
+        row.job().spec(),
+        row.key() != null || options.uniqueKey() != null || row.job().spec().needsPromotion());
+  }
+
+  NewJob unclaimed(JobEvent.Submitted event, Content payload, @Nullable Key key) {
+    String history = HistoryText.line(0, event);
+    return new NewJob(
+        Job.submitted(event), history, payload, key, false, storage.hasSecrets(event.spec()));
+  }
+
+  private CompletableFuture<Submission> unlessRepeated(
+      JobEvent.Submitted event, @Nullable Key key, Supplier<CompletableFuture<Submission>> insert) {
+    if (key == null) {
+      return insert.get();
+    }
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    CompletableFuture<Void> earlier = keys.putIfAbsent(key.value(), done);
+    CompletableFuture<Submission> admission =
+        earlier != null
+            ? earlier.thenCompose(_ -> CompletableFuture.failedFuture(new KeyTakenException()))
+            : insert
+                .get()
+                .whenComplete(
+                    (_, _) -> {
+                      keys.remove(key.value());
+                      done.complete(null);
+                    });
+    // The earlier job is read on a thread of its own, not on the writer's.
+    return admission.exceptionallyComposeAsync(
+        failure ->
+            cause(failure) instanceof KeyTakenException
+                ? CompletableFuture.completedFuture(earlierAdmission(key, event.spec()))
+                : CompletableFuture.failedFuture(failure),
+        Thread::startVirtualThread);
+  }
+
+  private Submission earlierAdmission(Key key, JobSpec job) {
+    return recall(key, job::withId)
+        .orElseThrow(
+            () -> new StoreAccessException("the job of this idempotency key is being removed"));
+  }
+
+  private CompletableFuture<Submission> insert(
+      JobEvent.Submitted event, @Nullable Key key, JobEvent.@Nullable Awarded award) {
+    UnfinishedJob job = UnfinishedJob.submitted(event);
+    CompletableFuture<Void> submitted = job.add(event, null);
+    CompletableFuture<Void> complete = award == null ? submitted : job.add(award, null);
+    job.beginWrite();
+    if (!claims.add(event.job(), job)) {
+      return CompletableFuture.failedFuture(
+          new IllegalStateException("job " + event.job() + " is in the store already"));
+    }
+    // Later events are left to the next write, so that repeating this one changes nothing.
+    Change first = job.change();
+    JobWrite write = new JobWrite(job);
+    var _ =
+        insertRow(
+                event.spec(),
+                payload ->
+                    new NewJob(
+                        write.change().job(),
+                        write.change().history(),
+                        payload,
+                        key,
+                        true,
+                        storage.hasSecrets(event.spec())),
+                batch -> {
+                  write.prepare(batch, first);
+                  return true;
+                })
+            .whenComplete(
+                (_, failure) -> {
+                  if (failure != null) {
+                    claims.remove(event.job(), job);
+                  }
+                  ended(write, failure);
+                });
+    return complete.thenApply(_ -> new Submission.Accepted(Job.submitted(event)));
+  }
+
+  /** Decides in the transaction of a job whether that job is stored. */
+  @FunctionalInterface
+  interface Condition {
+    boolean holds(WriteBatch batch) throws SQLException;
+  }
+
+  /**
+   * Stores a job without claiming it, so it stays out of memory and needs no lease.
+   *
+   * @return its id, or that of the job that has its unique key; empty if the condition did not hold
+   */
+  CompletableFuture<Optional<JobId>> enqueueIf(
+      JobEvent.Submitted event, @Nullable Key key, Condition condition) {
+    JobSpec job = event.spec();
+    return insertRow(job, payload -> unclaimed(event, payload, key), condition)
+        .thenApply(
+            id -> {
+              if (id.equals(Optional.of(job.id()))) {
+                storage.waits(job.needsPromotion());
+                storage.announce(job.id());
+              }
+              return id;
+            });
+  }
+
+  /** Stores a large payload, and then the job that names it. */
+  private CompletableFuture<Optional<JobId>> insertRow(
+      JobSpec job, Function<Content, NewJob> row, Condition condition) {
+    AtomicReference<@Nullable JobId> answer = new AtomicReference<>();
+    return contents
+        .write(job.payload(), () -> true)
+        .thenCompose(
+            payload ->
+                writer.submitNew(
+                    batch -> {
+                      answer.set(null);
+                      if (condition.holds(batch)) {
+                        tables.insert(batch, row.apply(payload), answer::set);
+                      }
+                    },
+                    payload.bytes().heapSize()))
+        .handle(
+            (_, failure) -> {
+              if (failure != null) {
+                throw accessException(failure);
+              }
+              if (job.id().equals(answer.get())) {
+                storage.counts.changed(job, 1);
+              }
+              return Optional.ofNullable(answer.get());
+            });
+  }
+
+  @Override
+  public void requestCancellations(List<CancelRequested> requests) {
+    Write write =
+        batch -> {
+          // Their owner mostly writes them in this order too, which avoids deadlocks.
+          for (CancelRequested request :
+              requests.stream().sorted(Comparator.comparing(CancelRequested::job)).toList()) {
+            batch.add(tables.sql("cancel_job"), Columns.id(request.job()), request.reason());
+          }
+        };
+    StoreFailures.await(writer.submit(write), CANCEL_LIMIT);
+    storage.wake();
+  }
+
+  @Override
+  public void makeDue(JobId id) {
+    long now = Columns.nanos(storage.clock.instant());
+    StoreFailures.await(
+        writer.submit(batch -> batch.add(tables.sql("make_due"), now, now, Columns.id(id), now)),
+        WRITE_LIMIT);
+    database.notifications().publish(JobStorage.DUE_HINT + id);
+    storage.wake();
+  }
+
+  @Override
+  public Set<JobId> delete(List<JobId> ids) {
+    GroupWriter.Call<List<JobId>> deletion =
+        batch -> {
+          // A job that has just ended stays until those behind it have heard of that.
+          var _ = new Promotion(batch, tables, database.dialect(), storage.clock.instant()).run();
+          return tables.delete(
+              batch,
+              batch.query(
+                  tables.sql("deletable_jobs"), JobTables::id, database.dialect().anyOf(ids)));
+        };
+    List<JobId> deleted = StoreFailures.join(writer.call(deletion));
+    for (JobId id : deleted) {
+      cache.remove(id);
+      database.notifications().publish(JobStorage.DELETED_HINT + id);
+    }
+    storage.wake();
+    return Set.copyOf(deleted);
+  }
+
+  @Override
+  public Optional<Submission> startLive(WorkType type) {
+    return storage.queues.startLive(type);
+  }
+
+  @Override
+  public List<CancelRequested> cancellations() {
+    return read(claims::cancellations);
+  }
+
+  @Override
+  public void claim(SchedulerEffect.Claim claim) {
+    claims.claim(claim);
+  }
+
+  @Override
+  public boolean isClaimed(JobId job) {
+    return claims.has(job);
+  }
+
+  @Override
+  public CompletableFuture<Void> giveBack(JobId id, Duration pause) {
+    return change(id, job -> job.giveBack(pause));
+  }
+
+  @Override
+  public CompletableFuture<Void> appendAll(List<JobEvent> events, @Nullable Content result) {
+    JobId id = events.getFirst().job();
+    if (result == null) {
+      return change(id, job -> job.addAll(events, null));
+    }
+    // A result comes with the last event of its job, so no other event can overtake this one.
+    UnfinishedJob claimed = claims.find(id).orElse(null);
+    return contents
+        .write(result, () -> true)
+        .exceptionally(
+            failure -> {
+              Optional.ofNullable(claimed).ifPresent(UnfinishedJob::markBroken);
+              throw accessException(failure);
+            })
+        .thenCompose(stored -> change(id, job -> job.addAll(events, stored)));
+  }
+
+  private CompletableFuture<Void> change(
+      JobId id, Function<UnfinishedJob, CompletableFuture<Void>> change) {
+    UnfinishedJob job = claims.find(id).orElse(null);
+    if (job == null) {
+      return CompletableFuture.failedFuture(
+          new StoreAccessException("job " + id + " is not an unfinished job of the store"));
+    }
+    CompletableFuture<Void> done = change.apply(job);
+    writeSoon(job);
+    return done;
+  }
+
+  private void writeSoon(UnfinishedJob job) {
+    if (job.beginWrite()) {
+      write(job);
+    }
+  }
+
+  private void write(UnfinishedJob job) {
+    JobWrite written = new JobWrite(job);
+    Write write =
+        batch -> {
+          written.prepare(batch, job.change());
+          update(batch, written.change());
+        };
+    var _ =
+        writer
+            .submit(write, job.pendingBytes())
+            .whenComplete((_, failure) -> ended(written, failure));
+  }
+
+  /** Writes the history of a claimed job, and what follows from its outcome. */
+  void update(WriteBatch batch, Change change) throws SQLException {
+    tables.update(batch, change);
+    if (change.job().status().isFinal()) {
+      storage.queue.concluding(batch);
+      if (change.job().spec().options().callback() != null) {
+        storage.callbacks.insert(
+            batch, change.job().spec(), CallbackStatus.dueAt(storage.clock.instant()));
+      }
+    }
+  }
+
+  /** One write of a claimed job. The writer may run it more than once, and the last run counts. */
+  private final class JobWrite {
+    private final UnfinishedJob job;
+    private @Nullable Change change;
+    private boolean isAwardRefused;
+
+    JobWrite(UnfinishedJob job) {
+      this.job = job;
+    }
+
+    /**
+     * Checks that this requester may write, and leaves out an award that the queue's rules forbid.
+     */
+    void prepare(WriteBatch batch, Change wanted) throws SQLException {
+      if (job.isBroken()) {
+        throw new StoreAccessException(
+            "an earlier entry of job " + job.job().id() + " could not be stored");
+      }
+      storage.lease.fence(batch);
+      isAwardRefused =
+          wanted.starts() > 0 && !storage.queues.tryStart(batch, wanted.job().spec().type());
+      change = isAwardRefused ? job.changeBeforeAward() : wanted;
+    }
+
+    Change change() {
+      return requireNonNull(change);
+    }
+  }
+
+  /** Applies the result of a job's write, and begins its next one. */
+  private void ended(JobWrite write, @Nullable Throwable failure) {
+    UnfinishedJob job = write.job;
+    if (failure != null) {
+      if (cause(failure) instanceof StoreException refused && refused.isRejection()) {
+        job.markRejected();
+      }
+      job.failed().forEach(done -> done.completeExceptionally(accessException(failure)));
+      return;
+    }
+    Change change = write.change();
+    List<CompletableFuture<Void>> waiting = job.written(change);
+    JobId id = change.job().id();
+    if (change.job().status().isFinal()) {
+      cache.addFinished(job.withoutPayload(), change.result());
+      claims.remove(id, job);
+      storage.concluded(change.job());
+    } else if (change.job().isParent()) {
+      claims.remove(id, job);
+      storage.wakeParent(id);
+    } else if (change.pause() != null) {
+      claims.remove(id, job);
+      if (change.pause().isZero()) {
+        claims.cursors().rewind(Lanes.of(change.job().spec()));
+      }
+      storage.waits(change.pause().isPositive() || change.job().status() == JobStatus.SCHEDULED);
+    }
+    storage.announce(id);
+    waiting.forEach(done -> done.complete(null));
+    if (write.isAwardRefused) {
+      job.failed().forEach(done -> done.completeExceptionally(new AwardRefusedException()));
+      storage.queue.wake();
+    } else {
+      job.endWrite();
+      writeSoon(job);
+    }
+  }
+
+  @Override
+  public Optional<Submission> recall(Key key, Function<JobId, JobSpec> request) {
+    return read(() -> tables.keyUse(key.value()))
+        .flatMap(
+            use ->
+                use.fingerprint().equals(key.fingerprint())
+                    ? find(use.job()).or(() -> deleted(key, request)).map(Submission.Repeated::new)
+                    : Optional.of(new Submission.KeyConflict(use.job())));
+  }
+
+  @Override
+  public Optional<JobId> jobOf(Key key) {
+    return read(() -> tables.keyUse(key.value())).map(KeyUse::job);
+  }
+
+  /** Reads the key again, since its job may have been deleted just now. */
+  private Optional<Job> deleted(Key key, Function<JobId, JobSpec> request) {
+    return read(() -> tables.keyUse(key.value()))
+        .filter(use -> use.outcome() != null)
+        .map(
+            use ->
+                new Job(
+                    request.apply(use.job()),
+                    storage.self,
+                    use.submittedAt(),
+                    requireNonNull(use.outcome()),
+                    List.of(),
+                    List.of(),
+                    null,
+                    use.finishedAt(),
+                    false));
+  }
+
+  @Override
+  public Optional<Job> find(JobId id) {
+    return cache.job(id).or(() -> read(() -> tables.find(id)).map(JobTables.Stored::job));
+  }
+
+  @Override
+  public SharedStore shared() {
+    return storage.shared;
+  }
+
+  @Override
+  public List<JobId> open() {
+    return read(() -> tables.open(!storage.isShared()));
+  }
+
+  @Override
+  public StoredQueue queue() {
+    return storage.counts;
+  }
+
+  @Override
+  public Collection<Job> findAll(List<JobId> ids) {
+    return read(() -> tables.findAll(ids)).values();
+  }
+
+  @Override
+  public Set<JobId> unfinishedAmong(List<JobId> ids) {
+    return read(
+        () ->
+            database
+                .reads()
+                .sql(tables.sql("unfinished_among"))
+                .param(database.dialect().anyOf(ids))
+                .query(JobTables::id)
+                .set());
+  }
+
+  @Override
+  public Optional<JobId> retriedBy(JobId id) {
+    return read(() -> tables.retriedBy(id));
+  }
+
+  @Override
+  public JobLogs logs() {
+    return new SqlJobLogs(database, tables);
+  }
+
+  @Override
+  public long bytesStoredBy(String client) {
+    return storage.counts.size(client).bytes()
+        + read(() -> storage.retention.bytesSparedFor(client));
+  }
+
+  @Override
+  public List<JobEvent> history(JobId id) {
+    return cache
+        .claimed(id)
+        .map(UnfinishedJob::history)
+        .orElseGet(
+            () -> read(() -> tables.find(id)).map(JobTables.Stored::history).orElse(List.of()));
+  }
+
+  @Override
+  public Optional<Content> payload(JobId id) {
+    return cache.claimed(id).map(UnfinishedJob::payload).or(() -> read(() -> tables.payload(id)));
+  }
+
+  @Override
+  public Optional<Content> result(JobId id) {
+    if (cache.isUnfinished(id)) {
+      return Optional.empty();
+    }
+    return cache
+        .result(id)
+        .or(() -> read(() -> tables.result(id)))
+        .filter(result -> !ListTypes.isChildren(result.mediaType()));
+  }
+
+  @Override
+  public Optional<CallbackStatus> callbackStatus(Job job) {
+    if (job.spec().options().callback() == null) {
+      return Optional.empty();
+    }
+    return job.status().isFinal()
+        ? storage.callbacks.status(job.id())
+        : Optional.of(CallbackStatus.WAITING);
+  }
+
+  @Override
+  public JobPage list(JobQuery query) {
+    return read(
+        () -> {
+          List<JobId> ids = tables.page(query);
+          boolean isLast = ids.size() <= query.limit();
+          List<JobId> shown = isLast ? ids : ids.subList(0, query.limit());
+          // Read once, since a job may finish meanwhile and would be in neither map.
+          Map<JobId, Job> found = new HashMap<>();
+          shown.forEach(id -> cache.claimed(id).ifPresent(job -> found.put(id, job.job())));
+          found.putAll(
+              tables.findAll(shown.stream().filter(id -> !found.containsKey(id)).toList()));
+          // A job that changed since its id was read may not meet the conditions any more.
+          List<Job> jobs =
+              shown.stream()
+                  .map(found::get)
+                  .filter(Objects::nonNull)
+                  .filter(query::matches)
+                  .toList();
+          return new JobPage(jobs, isLast ? null : shown.getLast());
+        });
+  }
+
+  @Override
+  public List<List<JobEvent>> unfinished(Predicate<JobId> wanted) {
+    // An outcome may have been committed even though its write reported a failure.
+    return claims.reload(
+        wanted,
+        id ->
+            read(() -> tables.findAll(List.of(id))).values().stream()
+                .filter(job -> job.status().isFinal())
+                .forEach(storage::concluded));
+  }
+
+  /**
+   * A damaged job must not continue from the events that are left, since a lost one may be an
+   * award.
+   */
+  List<JobEvent> endDamaged(JobId id, JobTables.Fault fault) {
+    Instant now = storage.clock.instant();
+    Write end =
+        batch -> {
+          storage.lease.fence(batch);
+          tables.markDamaged(batch, id, fault, now);
+        };
+    StoreFailures.await(writer.submit(end), WRITE_LIMIT);
+    Optional<Job> failed = Optional.ofNullable(tables.findAll(List.of(id)).get(id));
+    failed.ifPresent(
+        job -> {
+          if (job.spec().options().callback() != null) {
+            StoreFailures.await(
+                writer.submit(
+                    batch ->
+                        storage.callbacks.insert(batch, job.spec(), CallbackStatus.dueAt(now))),
+                WRITE_LIMIT);
+          }
+          storage.concluded(job);
+        });
+    return failed.isPresent() ? history(id) : List.of();
+  }
+
+  @Override
+  public Health health() {
+    Health health = writer.health();
+    return health.works() && storage.lease.isLost()
+        ? new Health(
+            StoreFault.UNAVAILABLE,
+            "this requester has lost its lease: it was silent for too long, or another process"
+                + " runs with its key")
+        : health;
+  }
+
+  @Override
+  public Queues.Defaults defaultsOf(WorkType type) {
+    return storage.queues.defaultsOf(type);
+  }
+
+  @Override
+  public DiskRoom room() {
+    return database.room();
+  }
+
+  @Override
+  public boolean isBehind() {
+    return writer.isBehind();
+  }
+
+  @Override
+  public boolean isDurable() {
+    return database.isDurable();
+  }
+
+  @Override
+  public void own(Ownership ownership) {
+    storage.start(ownership);
+  }
+
+  @Override
+  public void close() {
+    storage.close();
+  }
+}

@@ -1,0 +1,180 @@
+package io.grapevine.limits;
+
+import static io.grapevine.limits.Comparables.max;
+import static io.grapevine.limits.Comparables.min;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An adaptive rate limiter that learns from a service's refusals how fast it may be called.
+ *
+ * <p>Calls are unlimited until the first refusal, which pauses all of them. After the pause they
+ * are evenly spaced, at slightly less than the rate that the service accepted before it refused.
+ * That rate holds for a while and then rises with each call, until the service refuses again or the
+ * limit disappears. Not thread-safe.
+ *
+ * @param <K> identifies a call
+ */
+public final class AdaptiveRateLimit<K> {
+  /** The number of recent calls that are remembered. */
+  private static final int MAX_CALLS = 256;
+
+  private static final Duration MIN_PAUSE = Duration.ofMillis(100);
+
+  /** Pacing ends when the interval falls below this value. */
+  private static final Duration MIN_INTERVAL = Duration.ofMillis(1);
+
+  /**
+   * A safety factor on the interval, because jitter makes calls arrive less evenly than they are
+   * sent.
+   */
+  private static final double MARGIN = 1.05;
+
+  /**
+   * The window of the first measurement, in multiples of the pause. It is longer than later ones
+   * because the first calls are slow to arrive. A pace that is too fast costs one more pause; one
+   * that is too slow costs much more.
+   */
+  private static final int FIRST_WINDOW = 3;
+
+  /** How long a new rate stays constant, per accepted call in its measurement. */
+  private static final Duration STEADY_PER_CALL = Duration.ofSeconds(3);
+
+  private static final int MAX_STEADY_CALLS = 5;
+
+  /**
+   * Each earlier pause keeps the rate constant for this many more calls, since the limit seems
+   * permanent.
+   */
+  private static final int STEADY_PER_PAUSE = 4;
+
+  private static final int MAX_PAUSES = 4;
+
+  /**
+   * After the steady period, the n-th call multiplies the interval by the n-th power of this
+   * factor.
+   */
+  private static final double FASTER = 0.9;
+
+  private final Map<K, Call> calls = new BoundedMap<>(MAX_CALLS);
+  private final Duration usual;
+  private Duration interval = Duration.ZERO;
+  private Instant pausedUntil = Instant.EPOCH;
+  private Instant steadyUntil = Instant.EPOCH;
+  private Instant nextAt = Instant.EPOCH;
+  private int faster;
+  private int pauses;
+
+  /** The start time of the call whose refusal caused the latest pause. */
+  private Instant refusedAt = Instant.EPOCH;
+
+  private Duration refusedInterval = Duration.ZERO;
+
+  /** The time since which the service has refused every call. */
+  private Instant closedSince = Instant.EPOCH;
+
+  private record Call(Instant at, boolean isAccepted) {}
+
+  /**
+   * Creates a limiter that does not delay any call yet.
+   *
+   * @param usual the interval that the caller keeps anyway; zero if it keeps none
+   */
+  public AdaptiveRateLimit(Duration usual) {
+    this.usual = usual;
+  }
+
+  /** Records that a call starts. It counts as accepted unless it is refused later. */
+  public void started(K key, Instant now) {
+    calls.put(key, new Call(now, true));
+  }
+
+  /** Delays the next call by one interval, and raises the rate if the steady period is over. */
+  public void advance(Instant now) {
+    if (now.isAfter(steadyUntil) && interval.isPositive()) {
+      interval = times(interval, Math.pow(FASTER, ++faster));
+      if (interval.compareTo(max(usual, MIN_INTERVAL)) < 0) {
+        interval = Duration.ZERO;
+        pauses = 0;
+      }
+    }
+    nextAt = now.plus(interval);
+  }
+
+  /**
+   * The service has refused a call.
+   *
+   * @param asked the pause that the service asks for; absent if it names none
+   * @param isLimited whether the call with a key counted towards the same limit
+   */
+  public void refused(K key, @Nullable Duration asked, Predicate<K> isLimited, Instant now) {
+    Instant began = calls.getOrDefault(key, new Call(now, false)).at();
+    calls.put(key, new Call(began, false));
+    // Refusals of calls that were already in flight belong to the same overload, so they do not
+    // count again.
+    if (!began.isBefore(pausedUntil)) {
+      boolean wasOpen = interval.isZero() || passedSince(pausedUntil, isLimited) > 0;
+      closedSince = wasOpen ? began : closedSince;
+      pauses += wasOpen ? 1 : 0;
+      refusedAt = began;
+      refusedInterval = wasOpen ? max(interval, usual) : times(interval, 0.5);
+    }
+    Duration named = asked == null ? RetryPause.FIRST : max(asked, MIN_PAUSE);
+    // A service that refuses everything is asked less and less often.
+    pausedUntil =
+        max(pausedUntil, now.plus(max(named, min(closedFor().dividedBy(4), RetryPause.LONGEST))));
+    Duration window = pauses > 1 ? named : named.multipliedBy(FIRST_WINDOW);
+    learn(named, passedSince(refusedAt.minus(window), isLimited));
+  }
+
+  private void learn(Duration pause, int passed) {
+    Duration measured =
+        passed > 0
+            ? max(times(pause, MARGIN / passed), times(refusedInterval, MARGIN * MARGIN))
+            : max(pause.dividedBy(10), min(refusedInterval.multipliedBy(2), times(pause, MARGIN)));
+    interval = min(measured, RetryPause.LONGEST);
+    faster = 0;
+    steadyUntil =
+        pausedUntil
+            .plus(STEADY_PER_CALL.multipliedBy(Math.min(passed, MAX_STEADY_CALLS)))
+            .plus(
+                interval.multipliedBy(
+                    (long) STEADY_PER_PAUSE * Math.clamp(pauses - 1L, 0, MAX_PAUSES)));
+  }
+
+  private int passedSince(Instant since, Predicate<K> isLimited) {
+    return (int)
+        calls.entrySet().stream()
+            .filter(call -> !call.getValue().at().isBefore(since) && isLimited.test(call.getKey()))
+            .filter(call -> call.getValue().isAccepted())
+            .count();
+  }
+
+  private static Duration times(Duration time, double factor) {
+    return Duration.ofNanos((long) (time.toNanos() * factor));
+  }
+
+  /** The time between two calls; zero if there is no pace. */
+  public Duration interval() {
+    return interval;
+  }
+
+  /** The end of the latest pause. */
+  public Instant pausedUntil() {
+    return pausedUntil;
+  }
+
+  /** When the next call may begin. */
+  public Instant nextAt() {
+    return max(nextAt, pausedUntil);
+  }
+
+  /** For how long the service had refused every call at its latest refusal. */
+  public Duration closedFor() {
+    return Duration.between(closedSince, refusedAt);
+  }
+}

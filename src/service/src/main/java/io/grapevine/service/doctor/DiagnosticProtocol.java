@@ -1,0 +1,83 @@
+package io.grapevine.service.doctor;
+
+import io.grapevine.doctor.Diagnosis;
+import io.grapevine.doctor.PortState;
+import io.grapevine.libp2p.host.ConnectionPath;
+import io.grapevine.libp2p.host.ConnectionSnapshot;
+import io.grapevine.libp2p.host.Host;
+import io.grapevine.libp2p.host.ProtocolBinding;
+import io.grapevine.libp2p.host.Stream;
+import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.network.wire.WireFields;
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Tells other peers what they cannot see themselves: this clock, and whether their port is open.
+ */
+public final class DiagnosticProtocol {
+  private static final String PROTOCOL = "/grapevine/1/checkup";
+  private static final int MAX_BYTES = 256;
+  private static final Duration LIMIT = Duration.ofSeconds(5);
+
+  private DiagnosticProtocol() {}
+
+  /**
+   * Answers the peers of a host from now on.
+   *
+   * @param mayProbe false if strangers can connect, who could probe the ports of their neighbours
+   */
+  public static void serve(Host host, InstantSource clock, boolean mayProbe) {
+    host.register(
+        new ProtocolBinding(
+            PROTOCOL,
+            2,
+            stream -> {
+              PeerId peer = stream.remotePeer();
+              Checkup.Builder answer = Checkup.newBuilder().setTime(clock.millis());
+
+              port(host, peer)
+                  .filter(_ -> mayProbe)
+                  .ifPresent(port -> answer.setOpen(PortState.probe(port) == PortState.OPEN));
+              WireFields.send(stream.output(), answer);
+              stream.closeWrite();
+            }));
+  }
+
+  /** Asks a peer, which is dialled if need be. */
+  static Checkup ask(Host host, PeerId peer) throws IOException {
+    try (Stream stream = host.open(peer, List.of(PROTOCOL), LIMIT)) {
+      stream.closeWrite();
+      stream.readTimeout(LIMIT);
+      return WireFields.read(stream.input(), Checkup.parser(), MAX_BYTES);
+    }
+  }
+
+  /** The other end of a connection that passes no relay. */
+  static Optional<Multiaddr> observed(Host host, PeerId peer) {
+    return host.connections().stream()
+        .filter(one -> one.peer().equals(peer) && one.path() != ConnectionPath.RELAYED)
+        .map(ConnectionSnapshot::address)
+        .findFirst();
+  }
+
+  /**
+   * Where a connected peer should accept connections: at the IP address that it has and announces.
+   * Empty behind a NAT, and behind a router with IPv6, which is closed as a NAT is.
+   */
+  static Optional<Multiaddr> port(Host host, PeerId peer) {
+    return observed(host, peer)
+        .flatMap(Multiaddr::ip)
+        .filter(ip -> ip instanceof Inet4Address || Diagnosis.isOnLink(ip))
+        .flatMap(
+            ip ->
+                host.peerStore().addresses(peer).stream()
+                    .filter(one -> one.isPlainTcp() && one.ip().equals(Optional.of(ip)))
+                    .findFirst());
+  }
+}
