@@ -3679,10 +3679,9 @@ components:
       additionalProperties: false
       description: New rules for a queue. Members that only answers have are ignored, and other unknown ones are refused.
       properties:
-        defaults:
-          anyOf: [{$ref: "#/components/schemas/QueueDefaults"}, {type: "null"}]
+        defaults: {$ref: "#/components/schemas/QueueDefaults"}
         paused:
-          type: [boolean, "null"]
+          type: boolean
           description: >-
             A paused queue accepts jobs and starts none, and live jobs get 503. Waiting jobs do not expire, and their
             timeouts count anew from the end of the pause.
@@ -3690,7 +3689,7 @@ components:
           anyOf: [{$ref: "#/components/schemas/RateLimit"}, {type: "null"}]
           description: Null removes the limit.
         reward:
-          type: [integer, "null"]
+          type: integer
           format: int64
           minimum: 0
           maximum: 1000000

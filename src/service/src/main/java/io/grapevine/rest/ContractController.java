@@ -8,6 +8,7 @@ import org.springdoc.core.configuration.SpringDocConfiguration;
 import org.springdoc.core.properties.SpringDocConfigProperties;
 import org.springdoc.core.providers.ObjectMapperProvider;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.http.MediaType;
@@ -46,6 +47,7 @@ final class ContractController {
 
   /** The beans that springdoc needs to serve Swagger UI while its generator is off. */
   @Configuration(proxyBeanMethods = false)
+  @ConditionalOnBooleanProperty(name = "springdoc.api-docs.enabled", havingValue = false)
   static class SwaggerUiConfiguration {
     @Bean
     SpringDocConfiguration springDocConfiguration() {

@@ -7,6 +7,8 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.grapevine.coordination.Queues;
 import io.grapevine.job.BackoffPolicy;
+import io.grapevine.job.JobId;
+import io.grapevine.job.WorkType;
 import io.grapevine.rest.access.AccessRules;
 import io.grapevine.rest.access.Right;
 import io.grapevine.rest.binding.RawJson;
@@ -60,18 +62,18 @@ public class ContractAgreementTest extends RestTest {
           "label status submitter concurrencyKey error",
           "followJobs",
           "label status",
-          "submitBatch",
-          "type delivery policy timeout label maxAttempts priority requirements worker reader"
-              + " attemptTimeout preferredWorker callback runAt delay backoff concurrencyKey"
-              + " concurrencyLimit after afterAny",
-          "submitRawJob",
-          "delivery policy timeout label maxAttempts priority requirements worker reader"
-              + " attemptTimeout preferredWorker callback runAt delay backoff concurrencyKey"
-              + " concurrencyLimit after afterAny uniqueKey",
           "submitCrawl",
-          "depth maxPages scope sitemap timeout label maxAttempts priority requirements"
-              + " attemptTimeout preferredWorker worker reader callback runAt delay backoff"
-              + " concurrencyKey concurrencyLimit after afterAny");
+          "depth maxPages scope sitemap");
+
+  /** These calls have all members of a job in their query, except for those named here. */
+  private static final Map<String, String> LEFT_OUT_OF_QUERY =
+      Map.of(
+          "submitBatch",
+          "payload|payloadFrom|uniqueKey",
+          "submitRawJob",
+          "type|payload|payloadFrom",
+          "submitCrawl",
+          "type|payload|payloadFrom|uniqueKey|delivery|policy");
 
   private static final Map<Class<?>, String> JSON_TYPES =
       Map.of(
@@ -135,6 +137,11 @@ public class ContractAgreementTest extends RestTest {
     for (Route route : routes()) {
       String byHand = READ_BY_HAND.get(route.operation().path("operationId").asString(""));
       Set<String> read = new TreeSet<>(byHand == null ? List.of() : List.of(byHand.split(" ")));
+      String leftOut = LEFT_OUT_OF_QUERY.get(route.operation().path("operationId").asString(""));
+      members(JobSubmission.class)
+          .map(RecordComponent::getName)
+          .filter(name -> leftOut != null && !name.matches(leftOut))
+          .forEach(name -> read.add(name.replaceFirst("^(label|worker|reader)s$", "$1")));
       for (Parameter parameter : route.handler().getMethod().getParameters()) {
         if (resolvers.stream().anyMatch(resolver -> resolver.type() == parameter.getType())
             || parameter.getType() == MultiValueMap.class) {
@@ -194,7 +201,7 @@ public class ContractAgreementTest extends RestTest {
       return; // Its form is not in its type.
     }
     String expected = JSON_TYPES.getOrDefault(raw, "string");
-    if (raw.isRecord()) {
+    if (raw.isRecord() && raw != WorkType.class && raw != JobId.class) {
       expected = "object";
       compareMembers(place, type, schema);
     } else if (Map.class.isAssignableFrom(raw)) {
@@ -260,7 +267,12 @@ public class ContractAgreementTest extends RestTest {
             member ->
                 member.getAccessor().isAnnotationPresent(JsonUnwrapped.class)
                     ? members(member.getType())
-                    : Stream.of(member));
+                        .filter(it -> !Set.of("type", "payload").contains(it.getName()))
+                    : Stream.of(member))
+        .filter(
+            member ->
+                member.getDeclaringRecord() != JobSubmission.class
+                    || !member.getName().equals("submittedAt"));
   }
 
   private static List<String> texts(JsonNode oneOrMany) {

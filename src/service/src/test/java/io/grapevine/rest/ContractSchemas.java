@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Set;
 
 /** The schemas of the contract as a strict client reads them: formats are asserted too. */
-final class ContractSchemas {
+public final class ContractSchemas {
   private static final String ADDRESS = "urn:grapevine:contract";
 
   private final SchemaRegistry registry;
@@ -29,7 +29,7 @@ final class ContractSchemas {
   }
 
   /** What is wrong with a value; empty if it fits. */
-  List<String> errors(String schema, String json) {
+  public List<String> errors(String schema, String json) {
     return registry
         .getSchema(SchemaLocation.of(ADDRESS + "#/components/schemas/" + schema))
         .validate(

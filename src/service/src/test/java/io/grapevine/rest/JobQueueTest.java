@@ -12,6 +12,7 @@ import io.grapevine.coordination.ScheduleService;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.WorkType;
 import io.grapevine.service.GrapevineService;
+import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.work.WorkResult;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -39,10 +40,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Delays, keys, predecessors, retries and schedules over HTTP, with one real peer. */
 @Tag("slow")
@@ -85,6 +88,7 @@ class JobQueueTest {
             "--grapevine.access.key-file=" + data.resolve("access.key"),
             "--grapevine.identity.key-file=" + data.resolve("peer.key"),
             "--grapevine.http.endpoints.limited=http://127.0.0.1:" + limited.getAddress().getPort(),
+            "--grapevine.callbacks.allowed-networks=127.0.0.1/32",
             "--grapevine.storage.url=memory",
             "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
             "--grapevine.network.mdns=false",
@@ -223,6 +227,108 @@ class JobQueueTest {
         .isEqualTo("7");
     assertThat(values(call(BOB, "GET", "jobs?parent=" + retry, "", 200), "id")).isEmpty();
     assertThat(text(get("jobs/" + successor, "Job"), "/retriedBy")).isNotEmpty();
+  }
+
+  static Stream<String> optionsOfTheContract() {
+    return CONTRACT.at("/components/schemas/JobSubmission/properties").propertyNames().stream()
+        .filter(name -> !name.equals("type") && !name.equals("payload"));
+  }
+
+  /** No worker does the type, so these jobs are read from the store. */
+  @ParameterizedTest
+  @MethodSource("optionsOfTheContract")
+  void optionSurvivesTheStoreTheQueryARetryAndASchedule(String option) {
+    String earlier = text(call(ADA, "POST", "jobs", "{'type':'none','payload':1}", 202), "/id");
+    JsonNode value = sampleOf(option, earlier);
+    ObjectNode job =
+        JsonMapper.shared()
+            .createObjectNode()
+            .put("type", "none")
+            .putNull("payload")
+            .put("concurrencyKey", option)
+            .set(option, value);
+
+    String id = text(call(ADA, "POST", "jobs", job.toString(), 202), "/id");
+    assertThat(get("jobs/" + id, "Job").path(option)).isEqualTo(value);
+
+    cancel(id);
+    awaitStatus(id, "CANCELLED");
+    String retry = text(call(ADA, "POST", "jobs/" + id + "/retry", "", 202), "/id");
+    // A delay has become a time, and a unique key is only about the first submission.
+    assertThat(get("jobs/" + retry, "Job").path(option))
+        .isEqualTo(Set.of("delay", "uniqueKey").contains(option) ? job.nullNode() : value);
+    cancel(retry);
+
+    if (!option.equals("payloadFrom")) {
+      String query =
+          parameterOf(option, value)
+              + (option.equals("concurrencyLimit") ? "&concurrencyKey=k" : "");
+      String raw = text(call(ADA, "POST", "queues/none/jobs?" + query, "1", 202), "/id");
+      assertThat(get("jobs/" + raw, "Job").path(option)).isEqualTo(value);
+      cancel(raw);
+    }
+    cancel(earlier);
+    assertScheduleKeepsOrRefuses(option, job);
+  }
+
+  private static void assertScheduleKeepsOrRefuses(String option, ObjectNode job) {
+    String schedule = "{'cron':'0 3 1 1 *','job':%s}".formatted(job);
+    if (Set.of("runAt", "delay", "after", "afterAny", "payloadFrom", "uniqueKey")
+        .contains(option)) {
+      assertThat(text(call(ADA, "PUT", "schedules/option", schedule, 400), "/errors/0/pointer"))
+          .isEqualTo("/job/" + option);
+      return;
+    }
+    call(ADA, "PUT", "schedules/option", schedule, 201);
+    String tick = text(call(ADA, "POST", "schedules/option/run", "", 202), "/id");
+    job.withObject("/labels").put(Schedule.LABEL, "option");
+    assertThat(get("schedules/option", "Schedule").at("/job/" + option)).isEqualTo(job.get(option));
+    assertThat(get("jobs/" + tick, "Job").path(option)).isEqualTo(job.get(option));
+    call(ADA, "DELETE", "schedules/option", "", 204);
+    cancel(tick);
+  }
+
+  /**
+   * A value that differs from the default. A new option gets the last of its examples in the
+   * contract.
+   */
+  private static JsonNode sampleOf(String option, String job) {
+    String worker = "'" + Peers.numbered(1) + "'";
+    String json =
+        switch (option) {
+          case "maxAttempts", "concurrencyLimit" -> "2";
+          case "delivery" -> "'AT_MOST_ONCE'";
+          case "policy" -> "'FAIR'";
+          case "priority" -> "'HIGH'";
+          case "requirements" ->
+              "{'hard':[{'attribute':'gpu','is':'EQUALS','value':'yes'}],'soft':[]}";
+          case "workers" -> "[" + worker + "]";
+          case "preferredWorker" -> worker;
+          case "callback" -> "'http://127.0.0.1:" + limited.getAddress().getPort() + "/'";
+          case "runAt" -> "'" + Instant.now().plus(Duration.ofDays(1)) + "'";
+          case "timeout", "delay", "uniqueKey" -> "'PT1H'";
+          case "backoff" -> "{'initial':'PT1S','max':'PT2S'}";
+          case "after", "afterAny" -> "['" + job + "']";
+          case "payloadFrom" -> "'" + job + "'";
+          default ->
+              CONTRACT
+                  .requiredAt(
+                      "/components/schemas/JobSubmission/properties/" + option + "/examples")
+                  .valueStream()
+                  .toList()
+                  .getLast()
+                  .toString();
+        };
+    return JsonMapper.shared().readTree(json.replace('\'', '"'));
+  }
+
+  private static String parameterOf(String option, JsonNode value) {
+    JsonNode one = value.isArray() ? value.get(0) : value;
+    String text =
+        option.equals("labels") ? "team=search" : one.isObject() ? one.toString() : one.asString();
+    return option.replaceFirst("^(label|worker|reader)s$", "$1")
+        + "="
+        + URLEncoder.encode(text, UTF_8);
   }
 
   private static String failedBatch() {
@@ -373,7 +479,9 @@ class JobQueueTest {
             ADA,
             method,
             path,
-            method.equals("GET") || path.startsWith("jobs/") ? "" : "{'items':[1]}",
+            method.equals("GET") || path.startsWith("jobs/")
+                ? ""
+                : method.equals("PUT") ? YEARLY : "{'items':[1]}",
             400);
 
     assertThat(problem.findValuesAsString("parameter")).containsExactly(name);

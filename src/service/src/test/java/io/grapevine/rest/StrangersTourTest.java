@@ -69,7 +69,9 @@ class StrangersTourTest extends RestTest {
       if (SUBMITTING.contains(operation)) {
         return "submit";
       }
-      return method.equals("GET") || path.startsWith("/api/v1/session/") ? "read" : "admin";
+      return (method.equals("GET") && !operation.isEmpty()) || path.startsWith("/api/v1/session/")
+          ? "read"
+          : "admin";
     }
   }
 

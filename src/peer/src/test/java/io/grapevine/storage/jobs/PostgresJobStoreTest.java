@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.StoreAccessException;
+import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.scheduler.SchedulerEvent.Claimed;
@@ -20,6 +21,7 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.sql.Timestamp;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -124,6 +126,27 @@ class PostgresJobStoreTest extends SqlJobStoreContract {
               Map.of(JobSamples.job(4), JobSamples.job(1)));
       assertThat(runs).as("the victim of a deadlock would run again").hasValue(2);
     }
+  }
+
+  @Test
+  void overviewShowsReadableIdsTimesAndStates() {
+    SqlJobStore store = reopened();
+    JobEvent.Submitted job =
+        StoredJobs.submitted(1, "ada", options -> options.labels(Map.of("team", "search")));
+    store.enqueue(job, null).join();
+
+    assertThat(
+            storageOf(store)
+                .database()
+                .reads()
+                .sql("SELECT * FROM job_overview WHERE labels ->> 'team' = 'search'")
+                .query()
+                .singleRow())
+        .containsEntry("id", job.job().value())
+        .containsEntry("status", "QUEUED")
+        .containsEntry("submitter", "ada")
+        .containsEntry("submitted_at", Timestamp.from(job.at()))
+        .containsEntry("finished_at", null);
   }
 
   private static JobSpec withUniqueKey(int number, String key) {

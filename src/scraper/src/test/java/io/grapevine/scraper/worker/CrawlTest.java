@@ -222,7 +222,7 @@ class CrawlTest {
     SqlJobStore jobs = JobStores.open(database, identity.peerId(), KEPT, InstantSource.system());
     HandlerCatalog catalog = new HandlerCatalog(List.of(new Site()));
     TestPeer requester =
-        TestPeer.of(() -> Networks.own(identity), setup -> setup.jobs(journal).catalog(catalog));
+        TestPeer.of(() -> Networks.own(identity), setup -> setup.store(jobs).catalog(catalog));
     requester.startParentWatch(jobs);
     open.add(jobs);
     open.add(requester);

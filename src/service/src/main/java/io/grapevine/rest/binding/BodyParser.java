@@ -46,8 +46,9 @@ final class BodyParser extends JsonParserDelegate implements RequestRecord.Error
     }
     JsonToken token = super.nextToken();
     if (token == JsonToken.START_OBJECT) {
-      names.put(streamReadContext().getNestingDepth(), new LinkedHashSet<>());
-    } else if (token == JsonToken.PROPERTY_NAME && !names().add(currentName())) {
+      names.remove(streamReadContext().getNestingDepth());
+    } else if (token == JsonToken.PROPERTY_NAME
+        && !namesAt(streamReadContext().getNestingDepth()).add(currentName())) {
       throw JsonBody.malformed(
           "The object has a member twice",
           currentTokenLocation(),
@@ -66,9 +67,13 @@ final class BodyParser extends JsonParserDelegate implements RequestRecord.Error
     return nextToken() == JsonToken.VALUE_STRING ? getString() : null;
   }
 
-  /** The names in the current object. The set grows until that object ends. */
-  Set<String> names() {
-    return names.getOrDefault(streamReadContext().getNestingDepth(), Set.of());
+  @Override
+  public Set<String> sentMembers() {
+    return namesAt(streamReadContext().getNestingDepth() + 1);
+  }
+
+  private Set<String> namesAt(int depth) {
+    return names.computeIfAbsent(depth, _ -> new LinkedHashSet<>());
   }
 
   /** Skips the current value, and returns it as it was sent. */

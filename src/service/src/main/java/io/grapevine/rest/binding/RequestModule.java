@@ -15,7 +15,6 @@ import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -33,7 +32,6 @@ import tools.jackson.databind.deser.std.DelegatingDeserializer;
 import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.type.CollectionType;
 import tools.jackson.databind.type.MapType;
-import tools.jackson.databind.type.ReferenceType;
 
 /**
  * Teaches Jackson the types of request records. By itself, Jackson would coerce {@code "2"} into a
@@ -172,12 +170,6 @@ final class RequestModule extends SimpleModule {
       return new Container(usual, start);
     }
 
-    /** An {@code Optional} is null if it is absent, and empty if the client has sent null. */
-    @Override
-    public @Nullable Object getAbsentValue(DeserializationContext context) {
-      return null;
-    }
-
     @Override
     public @Nullable Object deserialize(JsonParser parser, DeserializationContext context) {
       BodyParser in = (BodyParser) parser;
@@ -190,19 +182,19 @@ final class RequestModule extends SimpleModule {
                     + (members.isEmpty() ? "" : " with " + enumerate(members, "and")));
         return null;
       }
-      Set<String> names = in.names();
+
       Object value = super.deserialize(in, context);
       if (value instanceof List<?> list && list.contains(null)) {
         in.add("must not be null", list.indexOf(null));
       }
       if (value instanceof RequestRecord request) {
-        validate(request, names, in);
+        validate(request, in);
       }
       return value;
     }
 
-    private void validate(RequestRecord request, Set<String> names, BodyParser in) {
-      names.stream()
+    private void validate(RequestRecord request, BodyParser in) {
+      in.sentMembers().stream()
           .filter(name -> !members.contains(name) && !request.ignores(name))
           .limit(ValidationErrors.MAX_COUNT)
           .forEach(name -> in.add("is not a member; those are " + enumerate(members, "and"), name));
@@ -237,15 +229,6 @@ final class RequestModule extends SimpleModule {
     public ValueDeserializer<?> modifyMapDeserializer(
         DeserializationConfig config,
         MapType type,
-        BeanDescription.Supplier bean,
-        ValueDeserializer<?> usual) {
-      return new Container(usual, JsonToken.START_OBJECT);
-    }
-
-    @Override
-    public ValueDeserializer<?> modifyReferenceDeserializer(
-        DeserializationConfig config,
-        ReferenceType type,
         BeanDescription.Supplier bean,
         ValueDeserializer<?> usual) {
       return new Container(usual, JsonToken.START_OBJECT);

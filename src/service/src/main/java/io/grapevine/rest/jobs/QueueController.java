@@ -36,6 +36,10 @@ import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
+import tools.jackson.core.JsonParser;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.annotation.JsonDeserialize;
 
 /**
  * Shows the queue of each work type, and lets administrators pause it, limit its rate, or set its
@@ -78,7 +82,7 @@ final class QueueController {
   @SuppressWarnings("NullableOptional") // As in a JSON merge patch, null differs from absent.
   record QueueChange(
       @Nullable Boolean paused,
-      @Nullable Optional<RateLimit> rateLimit,
+      @JsonDeserialize(using = RateLimitReader.class) @Nullable Optional<RateLimit> rateLimit,
       @Range(max = 1_000_000, message = IN_RANGE) @Nullable Integer reward,
       @Nullable QueueDefaults defaults)
       implements RequestRecord {
@@ -88,8 +92,39 @@ final class QueueController {
     }
 
     @Override
+    public void check(Errors errors) {
+      refuseNull("paused", paused, errors);
+      refuseNull("reward", reward, errors);
+      refuseNull("defaults", defaults, errors);
+    }
+
+    /** A client might expect null to reset the rule, as it does for the rate limit. */
+    private static void refuseNull(String member, @Nullable Object value, Errors errors) {
+      if (value == null && errors.sentMembers().contains(member)) {
+        errors.add("must have a value, or be left out", member);
+      }
+    }
+
+    @Override
     public ProblemException refusal(List<PayloadError> errors) {
       return ValidationErrors.invalid(ProblemType.INVALID_REQUEST, "", errors);
+    }
+  }
+
+  static final class RateLimitReader extends ValueDeserializer<Optional<RateLimit>> {
+    @Override
+    public Optional<RateLimit> deserialize(JsonParser in, DeserializationContext context) {
+      return Optional.ofNullable(context.readValue(in, RateLimit.class));
+    }
+
+    @Override
+    public Object getNullValue(DeserializationContext context) {
+      return Optional.empty();
+    }
+
+    @Override
+    public @Nullable Object getAbsentValue(DeserializationContext context) {
+      return null;
     }
   }
 

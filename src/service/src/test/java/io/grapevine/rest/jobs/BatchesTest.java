@@ -205,8 +205,8 @@ class BatchesTest extends RestTest {
     problem(
         post("/api/v1/batches?type=echo", "{\"items\":[[" + deepest + "]]}"),
         400,
-        "malformed-json",
-        "Malformed JSON");
+        "invalid-batch",
+        "Invalid batch");
   }
 
   @Test

@@ -471,4 +471,13 @@ class SubmitJobTest extends RestTest {
     assertThat(header(response, "Preference-Applied")).isEqualTo("wait=3");
     assertThat(service.lastWait()).isEqualTo(Duration.ofSeconds(3));
   }
+
+  @Test
+  void bodyWithEndlessValuesIsRefusedUnlessTheyAreInThePayload() throws Exception {
+    String ones = "[" + "1,".repeat(510_000) + "1]";
+
+    assertThat(submit("{\"type\":\"echo\",\"payload\":" + ones + "}").statusCode()).isEqualTo(202);
+    assertThat(submit("{\"type\":\"echo\",\"payload\":1,\"workers\":" + ones + "}").statusCode())
+        .isEqualTo(413);
+  }
 }
