@@ -82,11 +82,11 @@ public final class ChildList {
       @Nullable Integer maxAttempts,
       @Nullable Pauses backoff,
       @Nullable Delivery delivery,
-      @Nullable ResourceShares requirements) {}
+      @Nullable Needs requirements) {}
 
   private record Pauses(String initial, @Nullable String max) {}
 
-  private record ResourceShares(@Nullable List<Need> hard, @Nullable List<Need> soft) {}
+  private record Needs(@Nullable List<Need> hard, @Nullable List<Need> soft) {}
 
   private record Need(String attribute, Comparison is, String value) {}
 
@@ -262,9 +262,7 @@ public final class ChildList {
                     ? null
                     : new Pauses(pauses.initial().toString(), pauses.max().toString()),
                 options.delivery(),
-                needs.isEmpty()
-                    ? null
-                    : new ResourceShares(needs(needs.hard()), needs(needs.soft())))));
+                needs.isEmpty() ? null : new Needs(needs(needs.hard()), needs(needs.soft())))));
     list.write('\n');
     child.payload().bytes().stream().transferTo(list);
     list.write('\n');

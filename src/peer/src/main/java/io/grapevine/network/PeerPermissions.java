@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  * types, and can announce and make children of no others. Its offers, awards, outcomes and HTTP
  * calls are ignored, and it cannot read the ledger.
  *
- * <p>A peer is a restricted peer if its membership names types. Where the store says who belongs,
- * as in an application, so is each peer without a current lease there. No question waits for the
- * store, which is read once a second. During an outage the last answer holds. Safe for use by many
+ * <p>A peer is restricted if its membership names types. Where the store says who belongs, as in an
+ * application, so is each peer without a current lease there. No question waits for the store,
+ * which is read once a second. During an outage the last answer holds. Safe for use by many
  * threads.
  */
 public final class PeerPermissions implements AutoCloseable {

@@ -128,7 +128,7 @@ class HostileWorkerTest {
   }
 
   @Test
-  void secondIdentityThatSignsOutcomesIsAGuestWithoutTypes() {
+  void secondIdentityThatSignsOutcomesIsARestrictedPeerWithoutTypes() {
     PeerId invented = values.peer();
 
     assertThat(permissions.isRestricted(invented)).isTrue();

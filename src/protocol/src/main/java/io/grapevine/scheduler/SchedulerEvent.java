@@ -75,15 +75,15 @@ public sealed interface SchedulerEvent {
    */
   record Disowned(Set<JobId> jobs) implements SchedulerEvent {}
 
-  /** The store has stored an entry and all earlier ones of that job. */
+  /** The store has committed an entry and all earlier ones of that job. */
   record Stored(JobId job, long write) implements SchedulerEvent {}
 
-  /** The store could not store an entry, or it is unknown whether it did. */
+  /** The store could not commit an entry, or it is unknown whether it did. */
   record StoreFailed(JobId job, long write) implements SchedulerEvent {}
 
   /**
-   * The store has not stored an award, or an entry behind it, because the job's queue is paused or
-   * at its rate limit.
+   * The store has not committed an award, or an entry behind it, because the job's queue is paused
+   * or at its rate limit.
    */
   record AwardRefused(JobId job, long write) implements SchedulerEvent {}
 

@@ -92,7 +92,7 @@ final class WriteAhead {
     }
   }
 
-  /** The store has stored this write and all before it. */
+  /** The store has committed this write and all before it. */
   void stored(long write) {
     while (!unwritten.isEmpty() && unwritten.element().write() <= write) {
       effects.add(new SchedulerEffect.Notify(unwritten.remove().event()));

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The attempts of one job in virtual time. Workers and attempts are numbers, and each action of the
- * job is one short line. The store stores at once.
+ * job is one short line. The store commits at once.
  */
 final class JobFixture {
   static final int REQUESTER = 100;

@@ -61,8 +61,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A scheduler in virtual time, with a store that stores at once, and workers that bid, run jobs and
- * keep each slot for the next one. A claim takes a millisecond, and the lanes are shown once a
+ * A scheduler in virtual time, with a store that commits at once, and workers that bid, run jobs
+ * and keep each slot for the next one. A claim takes a millisecond, and the lanes are shown once a
  * second while jobs wait in the store.
  */
 final class SchedulerFixture {

@@ -664,7 +664,7 @@ class SchedulerTest {
     fixture.run(MOMENT);
   }
 
-  /** Cancels job 1. The store stores the outcome, but does not answer the returned write. */
+  /** Cancels job 1. The store commits the outcome, but does not answer the returned write. */
   private SchedulerEffect.Write cancelWithoutAnAnswer() {
     var request = new SchedulerEvent.CancelRequested(job(1), "changed my mind");
     SchedulerEffect.Write end =

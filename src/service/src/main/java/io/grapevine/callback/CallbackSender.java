@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Delivers the callbacks of finished jobs, each at least once.
  *
- * <p>The store stores a callback in the same transaction as the outcome of its job, so there is no
+ * <p>The store writes a callback in the same transaction as the outcome of its job, so there is no
  * moment at which a job has ended and its callback could be forgotten. All state is in the store,
  * and this class only remembers which requests are under way.
  *

@@ -52,7 +52,7 @@ public final class PeriodicTask implements AutoCloseable {
     /**
      * Does the work that is due, and returns the pause before the next pass.
      *
-     * @throws StoreAccessException if the store is away, which is expected and is reported
+     * @throws StoreAccessException if the store is unavailable, which is expected and is reported
      *     elsewhere
      */
     Duration run();

@@ -67,7 +67,7 @@ public sealed interface WorkMessage {
   /** From the worker: the handler has made progress. */
   record Progressed(Progress progress) implements WorkMessage {}
 
-  /** From the worker: the next piece of the result of a live job . */
+  /** From the worker: the next piece of the result of a live job. */
   record Output(String mediaType, Bytes piece) implements WorkMessage {}
 
   /**

@@ -229,7 +229,7 @@ class LedgerSyncTest {
   }
 
   @Test
-  void guestCannotFetchTheLedger() throws Exception {
+  void restrictedPeerCannotFetchTheLedger() throws Exception {
     heard(theirs, 3, Instant.now());
     try (LedgerSync _ =
         LedgerSync.start(
@@ -260,7 +260,7 @@ class LedgerSyncTest {
   }
 
   @Test
-  void ledgerCannotBeFetchedByAGuest() throws Exception {
+  void ledgerCannotBeFetchedByARestrictedPeer() throws Exception {
     heard(theirs, 3, Instant.now());
     try (LedgerSync _ =
         LedgerSync.start(

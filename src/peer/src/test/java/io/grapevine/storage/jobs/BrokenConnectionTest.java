@@ -92,7 +92,7 @@ class BrokenConnectionTest {
   }
 
   @Test
-  void storeFailsDuringALongOutageAndRecoversFromTheStore() {
+  void storeFailsDuringALongOutageAndRecoversFromTheDatabase() {
     store.admit(submitted(1), KEY, null).join();
     List<JobEvent> later = StoredJobs.success(1, content("done"));
     store.append(later.get(0), null).join();

@@ -8,7 +8,7 @@ import java.util.random.RandomGenerator;
  * and after a restart differ. The requester quotes it in every award on the bid.
  */
 public record ReservationId(long value) {
-  /** No reservation, for awards in old stores without ids. No bid has this value. */
+  /** No reservation. No bid has this value. */
   public static final ReservationId NONE = new ReservationId(0);
 
   /** A new random id. */

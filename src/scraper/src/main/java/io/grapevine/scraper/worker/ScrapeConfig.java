@@ -24,7 +24,7 @@ public record ScrapeConfig(
     String browser) {
 
   /**
-   * Manners towards sites.
+   * How the scraper limits its load on sites.
    *
    * @param contact where their operators reach the operator of this worker: a URL or an e-mail
    *     address, or empty

@@ -79,7 +79,12 @@ class BrowserTest extends ScrapeFixture {
         Records.with(
             ScrapeConfig.DEFAULT,
             Map.of(
-                "allowedTargets", allowed, "manners", NO_MANNERS, "browser", browser.toString())),
+                "allowedTargets",
+                allowed,
+                "politeness",
+                NO_POLITENESS,
+                "browser",
+                browser.toString())),
         NameResolver.system());
   }
 

@@ -82,7 +82,11 @@ class PageFetcherTlsTest {
     ScrapeConfig config =
         Records.with(
             ScrapeConfig.DEFAULT,
-            Map.of("allowedTargets", ScrapeFixture.LOOPBACK, "manners", ScrapeFixture.NO_MANNERS));
+            Map.of(
+                "allowedTargets",
+                ScrapeFixture.LOOPBACK,
+                "politeness",
+                ScrapeFixture.NO_POLITENESS));
     NameResolver everyName = host -> List.of(InetAddress.ofLiteral("127.0.0.1"));
     byte[] answer = RawServer.response("200 OK\r\nContent-Type: text/plain", "hi".getBytes(UTF_8));
     try (RawServer server =

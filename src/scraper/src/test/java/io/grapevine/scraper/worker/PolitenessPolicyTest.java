@@ -43,7 +43,7 @@ class PolitenessPolicyTest extends ScrapeFixture {
                 Map.of(
                     "allowedTargets",
                     LOOPBACK,
-                    "manners",
+                    "politeness",
                     new ScrapeConfig.Politeness("ops@example.org", INTERVAL, true))),
             NameResolver.system(),
             SSLContext.getDefault(),

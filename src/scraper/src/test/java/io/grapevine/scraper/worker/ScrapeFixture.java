@@ -32,7 +32,7 @@ abstract class ScrapeFixture {
   static final WorkType TYPE = new WorkType("web-scrape");
   static final List<AllowedTarget> LOOPBACK = List.of(AllowedTarget.parse("127.0.0.0/8"));
   static final int MAX_BODY_SIZE = 100_000;
-  static final ScrapeConfig.Politeness NO_MANNERS =
+  static final ScrapeConfig.Politeness NO_POLITENESS =
       new ScrapeConfig.Politeness("", Duration.ZERO, false);
   static final Duration FETCH_TIMEOUT = Duration.ofSeconds(15);
 
@@ -55,8 +55,8 @@ abstract class ScrapeFixture {
             Map.of(
                 "allowedTargets",
                 allowed,
-                "manners",
-                NO_MANNERS,
+                "politeness",
+                NO_POLITENESS,
                 "maxBodySize",
                 MAX_BODY_SIZE,
                 "fetchTimeout",

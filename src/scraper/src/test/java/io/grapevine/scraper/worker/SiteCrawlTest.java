@@ -165,7 +165,7 @@ class SiteCrawlTest {
             Map.of(
                 "allowedTargets",
                 List.of(AllowedTarget.parse("127.0.0.0/8")),
-                "manners",
+                "politeness",
                 new ScrapeConfig.Politeness("", interval, true))),
         NameResolver.system(),
         SSLContext.getDefault(),

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * Expands the stored history of a job into the events that clients see, one for each step of the
  * protocol.
  *
- * <p>A row for each bid would multiply the writes of a job. So the store stores only the entries
+ * <p>A row for each bid would multiply the writes of a job. So the store keeps only the entries
  * that a restarted requester needs, and those carry the facts of the steps around them. For
  * example, one {@link JobEvent.Awarded} of a second attempt may become {@code OFFER_ANNOUNCED}, two
  * {@code BID_RECEIVED}, {@code FAILED_OVER} and {@code AWARDED}. An offer or a bid that several
