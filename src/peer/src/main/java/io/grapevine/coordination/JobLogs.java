@@ -6,17 +6,12 @@ import java.util.Optional;
 
 /** Port: the stored logs of attempts. A log is deleted with its job. */
 public interface JobLogs {
-  /** The logs of a store that keeps none. */
-  JobLogs NONE = new JobLogs() {};
-
   /**
    * Stores a piece in place of any that it overlaps, without waiting. It is lost if the store is
    * down.
    */
-  default void append(AttemptId attempt, LogPiece piece) {}
+  void append(AttemptId attempt, LogPiece piece);
 
   /** Reads what is kept after a position; empty if there is nothing. Waits for the store. */
-  default Optional<LogPiece> read(AttemptId attempt, long after) {
-    return Optional.empty();
-  }
+  Optional<LogPiece> read(AttemptId attempt, long after);
 }

@@ -9,7 +9,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /** The part of the {@link JobStore} that clients read. Its methods may wait for the disk. */
 public interface JobReader {
@@ -20,52 +19,31 @@ public interface JobReader {
   Optional<Job> find(JobId id);
 
   /** Those of these jobs that are stored, in any order. */
-  default Collection<Job> findAll(List<JobId> ids) {
-    return ids.stream().flatMap(id -> find(id).stream()).toList();
-  }
+  Collection<Job> findAll(List<JobId> ids);
 
   /** Those of these jobs that exist and have no outcome yet. */
-  default Set<JobId> unfinishedAmong(List<JobId> ids) {
-    return findAll(ids).stream()
-        .filter(job -> !job.status().isFinal())
-        .map(Job::id)
-        .collect(Collectors.toSet());
-  }
+  Set<JobId> unfinishedAmong(List<JobId> ids);
 
   /** The jobs that wait in the store. */
-  default StoredQueue queue() {
-    return StoredQueue.NONE;
-  }
+  StoredQueue queue();
 
   /** The children of jobs and batches. */
-  default JobTrees trees() {
-    return JobTrees.NONE;
-  }
+  JobTrees trees();
 
   /** The logs of the attempts. */
-  default JobLogs logs() {
-    return JobLogs.NONE;
-  }
+  JobLogs logs();
 
   /** The job that retries the given job; empty if it has not been retried. */
-  default Optional<JobId> retriedBy(JobId id) {
-    return Optional.empty();
-  }
+  Optional<JobId> retriedBy(JobId id);
 
   /** Gives access to the jobs that other requesters run on this store. */
-  default SharedStore shared() {
-    return SharedStore.NONE;
-  }
+  SharedStore shared();
 
   /** Up to a hundred of the stored jobs and batches that this requester has to finish. */
-  default List<JobId> open() {
-    return List.of();
-  }
+  List<JobId> open();
 
   /** The bytes of a client's payloads and results that retention may not delete yet. */
-  default long bytesStoredBy(String client) {
-    return 0;
-  }
+  long bytesStoredBy(String client);
 
   /** The history, the oldest entry first; empty if there is no such job. */
   List<JobEvent> history(JobId id);
@@ -74,9 +52,7 @@ public interface JobReader {
   Optional<Content> result(JobId id);
 
   /** The status of the job's callback; empty if it has none. */
-  default Optional<CallbackStatus> callbackStatus(Job job) {
-    return Optional.empty();
-  }
+  Optional<CallbackStatus> callbackStatus(Job job);
 
   /** Jobs that meet the conditions; payloads are as in {@link #find}. */
   JobPage list(JobQuery query);

@@ -41,9 +41,7 @@ public interface JobStore extends JobReader, AutoCloseable {
    * @return the stored content, to be used as the job's payload
    * @throws StoreAccessException if it cannot be stored
    */
-  default Content keep(Content payload) {
-    return payload;
-  }
+  Content keep(Content payload);
 
   /**
    * Adds a new job as claimed by this requester, unless the idempotency key was used before. Never
@@ -124,7 +122,7 @@ public interface JobStore extends JobReader, AutoCloseable {
    *
    * @throws StoreAccessException if it is not durable after some seconds
    */
-  default void requestCancellations(List<CancelRequested> requests) {}
+  void requestCancellations(List<CancelRequested> requests);
 
   /**
    * Makes a job due that waits for a time in the store, or pauses at another requester. Waits for
@@ -141,9 +139,7 @@ public interface JobStore extends JobReader, AutoCloseable {
    *
    * @return why the job must not start; empty if it may, and it is counted then
    */
-  default Optional<Submission> startLive(WorkType type) {
-    return Optional.empty();
-  }
+  Optional<Submission> startLive(WorkType type);
 
   /**
    * Fails the write of an award, and of the entries behind it, while the job's queue is paused or
@@ -164,9 +160,7 @@ public interface JobStore extends JobReader, AutoCloseable {
   }
 
   /** The stored cancellations of the jobs that this requester has claimed. */
-  default List<CancelRequested> cancellations() {
-    return List.of();
-  }
+  List<CancelRequested> cancellations();
 
   /**
    * Returns the histories of the unfinished jobs that match the predicate. It first waits until no
@@ -188,24 +182,16 @@ public interface JobStore extends JobReader, AutoCloseable {
   Health health();
 
   /** The defaults of a type's queue, as of about a second ago. Never waits. */
-  default Queues.Defaults defaultsOf(WorkType type) {
-    return Queues.Defaults.NONE;
-  }
+  Queues.Defaults defaultsOf(WorkType type);
 
   /** The room on the store's disk. It may wait for a moment. */
-  default DiskRoom room() {
-    return DiskRoom.UNKNOWN;
-  }
+  DiskRoom room();
 
   /** Whether a write has been waiting for seconds. */
-  default boolean isBehind() {
-    return false;
-  }
+  boolean isBehind();
 
   /** Whether jobs survive the end of the process, so that unfinished ones can stay in the store. */
-  default boolean isDurable() {
-    return true;
-  }
+  boolean isDurable();
 
   /** Flushes the pending writes and releases this requester's claim on its jobs. */
   @Override

@@ -9,13 +9,8 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Port: what clients read of parents and their children. Its methods wait for the store. The
- * defaults are those of a store without parents.
- */
+/** Port: what clients read of parents and their children. Its methods wait for the store. */
 public interface JobTrees {
-  JobTrees NONE = new JobTrees() {};
-
   /**
    * The children of one parent, without its last step.
    *
@@ -50,24 +45,16 @@ public interface JobTrees {
       @Nullable Failure failure,
       Supplier<Content> result) {}
 
-  default Counts counts(JobId parent) {
-    return Counts.NONE;
-  }
+  Counts counts(JobId parent);
 
   /**
    * The next few children that have ended after the one with this sequence number, which may be 0.
    */
-  default List<Ended> endedAfter(JobId parent, int sequence) {
-    return List.of();
-  }
+  List<Ended> endedAfter(JobId parent, int sequence);
 
   /** The sequence number of the child at a place; 0 if that has not ended. */
-  default int sequenceOf(JobId parent, int place) {
-    return 0;
-  }
+  int sequenceOf(JobId parent, int place);
 
   /** The first child or last step that has not ended. */
-  default Optional<JobId> firstUnfinished(JobId parent) {
-    return Optional.empty();
-  }
+  Optional<JobId> firstUnfinished(JobId parent);
 }

@@ -12,13 +12,9 @@ import java.util.Set;
 
 /**
  * Port: what clients, quotas and meters read of the queue in the store. The counts are those of all
- * requesters on the store, and may be some seconds old. The defaults are those of an empty store.
- * Safe for use by many threads.
+ * requesters on the store, and may be some seconds old. Safe for use by many threads.
  */
 public interface StoredQueue {
-
-  /** For a store in which nothing waits. */
-  StoredQueue NONE = new StoredQueue() {};
 
   /** So many idempotency keys of one client are kept for a whole day. */
   long MAX_KEYS = 5_000_000;
@@ -72,42 +68,26 @@ public interface StoredQueue {
   /**
    * Why a job waits in the store; empty if a requester has it, or it is over. Waits for the store.
    */
-  default Optional<Wait> waitOf(JobId job) {
-    return Optional.empty();
-  }
+  Optional<Wait> waitOf(JobId job);
 
   /** The unfinished jobs. */
-  default Size size() {
-    return Size.ZERO;
-  }
+  Size size();
 
   /** One client's part of {@link #size}. */
-  default Size size(String client) {
-    return Size.ZERO;
-  }
+  Size size(String client);
 
   /** The number of jobs that are not due yet. */
-  default long scheduled() {
-    return 0;
-  }
+  long scheduled();
 
   /** The jobs that wait for a worker, by their type. */
-  default Map<WorkType, Due> due() {
-    return Map.of();
-  }
+  Map<WorkType, Due> due();
 
   /** The types whose queues are paused. */
-  default Set<WorkType> paused() {
-    return Set.of();
-  }
+  Set<WorkType> paused();
 
   /** The number of a client's idempotency keys, as it was up to a minute ago. */
-  default long keys(String client) {
-    return 0;
-  }
+  long keys(String client);
 
   /** How many dead jobs this peer has deleted before their time, because there were too many. */
-  default long deadJobsDeletedEarly() {
-    return 0;
-  }
+  long deadJobsDeletedEarly();
 }

@@ -57,7 +57,7 @@ import org.springframework.test.util.ReflectionTestUtils;
  * the test adds to their history.
  */
 public final class FakeCoordinationService
-    implements CoordinationService, JobReader, WorkCatalog, KnownWorkTypes {
+    implements CoordinationService, StubJobReader, WorkCatalog, KnownWorkTypes {
   private final Map<JobId, WaitReason> waitReasons = new HashMap<>();
   private final Map<JobId, Job> jobs = new HashMap<>();
   private final Map<JobId, List<JobEvent>> histories = new HashMap<>();
@@ -65,7 +65,7 @@ public final class FakeCoordinationService
   private final List<Watcher> watchers = new CopyOnWriteArrayList<>();
   private final List<Consumer<JobEvent>> watchersOfAll = new CopyOnWriteArrayList<>();
   private final List<JobRequest> requests = new ArrayList<>();
-  private volatile JobTrees trees = JobTrees.NONE;
+  private volatile JobTrees trees = new StubJobTrees() {};
   private final FakeLedger ledger = new FakeLedger();
   private final List<KnownPeer> workers = new ArrayList<>();
   private NetworkSnapshot network =
@@ -82,13 +82,13 @@ public final class FakeCoordinationService
   private @Nullable RuntimeException laterFault;
   private Duration lastWait = Duration.ZERO;
   private long ids;
-  private JobLogs logs = JobLogs.NONE;
+  private JobLogs logs = new StubJobLogs() {};
 
   /** Forgets everything. */
   public synchronized void reset() {
     jobs.clear();
-    trees = JobTrees.NONE;
-    logs = JobLogs.NONE;
+    trees = new StubJobTrees() {};
+    logs = new StubJobLogs() {};
     waitReasons.clear();
     histories.clear();
     results.clear();
@@ -395,7 +395,7 @@ public final class FakeCoordinationService
   /** Gives every parent these children, which have ended in the order of their places. */
   public void givenChildren(JobTrees.Ended... children) {
     trees =
-        new JobTrees() {
+        new StubJobTrees() {
           @Override
           public List<Ended> endedAfter(JobId parent, int sequence) {
             return List.of(children).subList(sequence, children.length);

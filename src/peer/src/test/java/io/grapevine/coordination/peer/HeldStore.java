@@ -2,7 +2,6 @@ package io.grapevine.coordination.peer;
 
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
-import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.store.InMemoryJobStore;
@@ -13,6 +12,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.scheduler.SchedulerEffect.Claim;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
+import io.grapevine.testing.StubJobStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +26,7 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps entries of the chosen kinds back until the test lets them through or has them fail. */
-final class HeldStore implements JobStore {
+final class HeldStore implements StubJobStore {
   private final InMemoryJobStore kept = new InMemoryJobStore();
   private final List<Held> held = new ArrayList<>();
   private Predicate<Class<?>> holding = _ -> false;

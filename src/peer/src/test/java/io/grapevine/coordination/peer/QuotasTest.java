@@ -10,6 +10,7 @@ import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.StoredQueue.Size;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.machine.DiskRoom;
+import io.grapevine.testing.StubStoredQueue;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -58,7 +59,7 @@ class QuotasTest {
 
   private static Optional<Submission> refusalOnDisk(long freeMebibytes, Size waiting) {
     StoredQueue queue =
-        new StoredQueue() {
+        new StubStoredQueue() {
           @Override
           public Size size(String client) {
             return waiting;
@@ -73,7 +74,7 @@ class QuotasTest {
   private static Optional<Submission> refusal(
       Size store, Size quota, long keys, JobRequest... jobs) {
     StoredQueue queue =
-        new StoredQueue() {
+        new StubStoredQueue() {
           @Override
           public long keys(String client) {
             return keys;

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
-import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
@@ -19,6 +18,8 @@ import io.grapevine.scheduler.SchedulerEffect.Claim;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.LanesSeen;
 import io.grapevine.scheduler.queue.Lanes;
+import io.grapevine.testing.StubJobStore;
+import io.grapevine.testing.StubStoredQueue;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -39,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * time. A job that is scheduled stays so, and one that is given back returns to its lane without a
  * pause.
  */
-public final class InMemoryJobStore implements JobStore {
+public final class InMemoryJobStore implements StubJobStore {
   /** What the store reports of its disk. */
   public volatile DiskRoom room = DiskRoom.UNKNOWN;
 
@@ -314,7 +315,7 @@ public final class InMemoryJobStore implements JobStore {
 
   @Override
   public StoredQueue queue() {
-    return new StoredQueue() {
+    return new StubStoredQueue() {
       @Override
       public Optional<Wait> waitOf(JobId id) {
         return laneOf(id)

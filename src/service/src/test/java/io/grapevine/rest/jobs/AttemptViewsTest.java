@@ -3,7 +3,6 @@ package io.grapevine.rest.jobs;
 import static io.grapevine.testing.JobStories.NOW;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.JobLogs;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Contact;
@@ -14,6 +13,7 @@ import io.grapevine.job.Progress;
 import io.grapevine.rest.RestTest;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.JobStories;
+import io.grapevine.testing.StubJobLogs;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -97,7 +97,7 @@ class AttemptViewsTest extends RestTest {
   /** Each award has logged one line. */
   private void keepLogs(Runnable whenFirstIsRead) {
     service.keep(
-        new JobLogs() {
+        new StubJobLogs() {
           @Override
           public Optional<LogPiece> read(AttemptId attempt, long after) {
             if (attempt.number() == 1) {

@@ -31,6 +31,7 @@ import io.grapevine.rest.RestTest;
 import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.JobSamples;
+import io.grapevine.testing.StubJobTrees;
 import java.net.URLEncoder;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -257,7 +258,7 @@ class BatchesTest extends RestTest {
     service.happens(new JobEvent.FannedOut(ID, JobSamples.START, null, null));
     JobId item = service.given("echo", "1", Map.of()).id();
     service.givenTrees(
-        new JobTrees() {
+        new StubJobTrees() {
           @Override
           public Optional<JobId> firstUnfinished(JobId parent) {
             return Optional.of(item);

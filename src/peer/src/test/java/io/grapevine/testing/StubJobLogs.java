@@ -1,0 +1,17 @@
+package io.grapevine.testing;
+
+import io.grapevine.coordination.JobLogs;
+import io.grapevine.job.AttemptId;
+import io.grapevine.job.LogPiece;
+import java.util.Optional;
+
+/** A base for doubles of {@link JobLogs}, with the answers of an empty store. */
+public interface StubJobLogs extends JobLogs {
+  @Override
+  default void append(AttemptId attempt, LogPiece piece) {}
+
+  @Override
+  default Optional<LogPiece> read(AttemptId attempt, long after) {
+    return Optional.empty();
+  }
+}

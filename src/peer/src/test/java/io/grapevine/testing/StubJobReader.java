@@ -1,0 +1,71 @@
+package io.grapevine.testing;
+
+import io.grapevine.coordination.JobLogs;
+import io.grapevine.coordination.JobReader;
+import io.grapevine.coordination.JobTrees;
+import io.grapevine.coordination.SharedStore;
+import io.grapevine.coordination.StoredQueue;
+import io.grapevine.job.CallbackStatus;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobId;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** A base for doubles of {@link JobReader}, with the answers of an empty store. */
+public interface StubJobReader extends JobReader {
+  @Override
+  default Collection<Job> findAll(List<JobId> ids) {
+    return ids.stream().flatMap(id -> find(id).stream()).toList();
+  }
+
+  @Override
+  default Set<JobId> unfinishedAmong(List<JobId> ids) {
+    return findAll(ids).stream()
+        .filter(job -> !job.status().isFinal())
+        .map(Job::id)
+        .collect(Collectors.toSet());
+  }
+
+  @Override
+  default StoredQueue queue() {
+    return new StubStoredQueue() {};
+  }
+
+  @Override
+  default JobTrees trees() {
+    return new StubJobTrees() {};
+  }
+
+  @Override
+  default JobLogs logs() {
+    return new StubJobLogs() {};
+  }
+
+  @Override
+  default Optional<JobId> retriedBy(JobId id) {
+    return Optional.empty();
+  }
+
+  @Override
+  default SharedStore shared() {
+    return SharedStore.NONE;
+  }
+
+  @Override
+  default List<JobId> open() {
+    return List.of();
+  }
+
+  @Override
+  default long bytesStoredBy(String client) {
+    return 0;
+  }
+
+  @Override
+  default Optional<CallbackStatus> callbackStatus(Job job) {
+    return Optional.empty();
+  }
+}

@@ -1,0 +1,52 @@
+package io.grapevine.testing;
+
+import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.Queues;
+import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.machine.DiskRoom;
+import io.grapevine.job.Content;
+import io.grapevine.job.WorkType;
+import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
+import java.util.List;
+import java.util.Optional;
+
+/** A base for doubles of {@link JobStore}, with the answers of an empty store. */
+public interface StubJobStore extends JobStore, StubJobReader {
+  @Override
+  default Content keep(Content payload) {
+    return payload;
+  }
+
+  @Override
+  default void requestCancellations(List<CancelRequested> requests) {}
+
+  @Override
+  default Optional<Submission> startLive(WorkType type) {
+    return Optional.empty();
+  }
+
+  @Override
+  default List<CancelRequested> cancellations() {
+    return List.of();
+  }
+
+  @Override
+  default Queues.Defaults defaultsOf(WorkType type) {
+    return Queues.Defaults.NONE;
+  }
+
+  @Override
+  default DiskRoom room() {
+    return DiskRoom.UNKNOWN;
+  }
+
+  @Override
+  default boolean isBehind() {
+    return false;
+  }
+
+  @Override
+  default boolean isDurable() {
+    return true;
+  }
+}
