@@ -430,7 +430,7 @@ class PostgresReplicasIT {
     JobSpec spec =
         new JobSpec(id, new WorkType("unserved"), JobSamples.content("1"), options, null, "ann");
     JobStoreConfig config =
-        new JobStoreConfig(Duration.ofDays(1), 1_000, 1 << 20, Duration.ofSeconds(1));
+        JobStores.config(Duration.ofDays(1), 1_000, 1 << 20, Duration.ofSeconds(1));
     SqlJobStore jobStore;
     try (Database store = Database.open(DatabaseConfig.of(database))) {
       jobStore = JobStores.open(store, dead, config, InstantSource.system());

@@ -35,7 +35,7 @@ class BatchRestartTest {
   private static final int SLOTS = 4;
 
   private static final JobStoreConfig KEPT =
-      new JobStoreConfig(Duration.ofDays(1), 1_000, 1 << 24, Duration.ofSeconds(15));
+      JobStores.config(Duration.ofDays(1), 1_000, 1 << 24, Duration.ofSeconds(15));
 
   private final KeyPair identity = KeyPair.generate(new SecureRandom());
   private final List<AutoCloseable> open = new ArrayList<>();

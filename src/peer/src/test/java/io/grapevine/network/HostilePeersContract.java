@@ -33,6 +33,7 @@ import io.grapevine.network.wire.ReceiptCodec;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.testing.JobSamples;
+import io.grapevine.testing.SignedReceipts;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -343,7 +344,7 @@ abstract class HostilePeersContract {
     WorkMessage.Payload payload = (WorkMessage.Payload) stream.read();
 
     Receipt receipt =
-        ReceiptCodec.seal(
+        SignedReceipts.seal(
             hostile.host.keyPair(),
             award.attempt(),
             requester.id(),

@@ -38,6 +38,7 @@ import io.grapevine.network.wire.RandomValues;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.network.wire.WorkTypeAnswer;
 import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Randomised;
 import java.io.IOException;
@@ -222,7 +223,7 @@ class HostileWorkerTest {
   }
 
   private Announcement announcement() {
-    return new Announcement(
+    return JobSamples.announcement(
         hostile.id(),
         "gpu",
         new TreeSet<>(Set.of(OWN, FOREIGN)),

@@ -12,9 +12,9 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.Usage;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.KeyedDigest;
-import io.grapevine.network.wire.ReceiptCodec;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
+import io.grapevine.testing.SignedReceipts;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -73,7 +73,7 @@ class LiveAttemptTest {
     digest.add(PIECE);
     Usage usage = new Usage(Duration.ofMillis(1), 1, digest.size());
     Bytes receipt =
-        ReceiptCodec.seal(
+        SignedReceipts.seal(
                 requester.worker.host.keyPair(),
                 ATTEMPT,
                 requester.network.host().peerId(),

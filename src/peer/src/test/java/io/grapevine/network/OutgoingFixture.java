@@ -15,11 +15,11 @@ import io.grapevine.job.data.KeyedDigest;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.network.wire.ReceiptCodec;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.testing.JobSamples;
+import io.grapevine.testing.SignedReceipts;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -147,7 +147,7 @@ final class OutgoingFixture implements AutoCloseable {
     digest.add(result.bytes());
     Usage usage = new Usage(Duration.ofMillis(1), award.payloadSize(), result.size());
     var receipt =
-        ReceiptCodec.seal(
+        SignedReceipts.seal(
             worker.host.keyPair(),
             award.attempt(),
             network.host().peerId(),

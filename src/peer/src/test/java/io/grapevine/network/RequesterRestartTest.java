@@ -38,7 +38,7 @@ class RequesterRestartTest {
   private static final Duration LIMIT = Duration.ofSeconds(10);
 
   private static final JobStoreConfig KEPT =
-      new JobStoreConfig(Duration.ofDays(1), 1_000, 1 << 20, Duration.ofSeconds(15));
+      JobStores.config(Duration.ofDays(1), 1_000, 1 << 20, Duration.ofSeconds(15));
 
   private final KeyPair identity = KeyPair.generate(new SecureRandom());
   private final List<AutoCloseable> open = new ArrayList<>();

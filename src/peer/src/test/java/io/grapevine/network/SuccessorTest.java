@@ -57,7 +57,7 @@ class SuccessorTest {
   private static final Duration LIMIT = Duration.ofSeconds(30);
   private static final Content PAYLOAD = Content.of("text/plain", "hello".getBytes(UTF_8));
   private static final JobStoreConfig SHORT_LEASE =
-      new JobStoreConfig(Duration.ofDays(1), 1_000, 1 << 20, Duration.ofSeconds(1));
+      JobStores.config(Duration.ofDays(1), 1_000, 1 << 20, Duration.ofSeconds(1));
 
   private final KeyPair firstKey = KeyPair.generate(new SecureRandom());
   private final KeyPair successorKey = KeyPair.generate(new SecureRandom());

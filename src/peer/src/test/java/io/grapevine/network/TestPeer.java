@@ -28,7 +28,6 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pubsub.GossipService;
 import io.grapevine.libp2p.pubsub.TopicReader;
 import io.grapevine.libp2p.pubsub.TopicSnapshot;
-import io.grapevine.storage.jobs.JobStoreConfig;
 import io.grapevine.storage.jobs.JobStores;
 import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.sql.Database;
@@ -154,7 +153,7 @@ public final class TestPeer implements AutoCloseable {
         JobStores.open(
             database,
             identity.peerId(),
-            new JobStoreConfig(Duration.ofDays(1), 1_000, 1 << 28, Duration.ofSeconds(15)),
+            JobStores.config(Duration.ofDays(1), 1_000, 1 << 28, Duration.ofSeconds(15)),
             InstantSource.system());
     TestPeer peer = of(() -> Networks.own(identity), setup -> change.apply(setup.store(store)));
     peer.closeStore =

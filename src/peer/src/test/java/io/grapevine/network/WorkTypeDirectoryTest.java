@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.message.Announcement;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.network.wire.WorkTypeAnswer;
+import io.grapevine.testing.JobSamples;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -82,7 +82,8 @@ class WorkTypeDirectoryTest {
             .mapToObj(number -> new TreeSet<>(Set.of(new WorkType("type-" + number))))
             .map(
                 names ->
-                    new Announcement(worker.id(), "", names, null, "1", List.of(), Attributes.NONE))
+                    JobSamples.announcement(
+                        worker.id(), "", names, null, "1", List.of(), Attributes.NONE))
             .map(announcement -> new KnownPeer(announcement, Instant.EPOCH, false))
             .toList();
     return new WorkTypeDirectory(

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 class WorkerRestartTest {
   private static final Duration LIMIT = Duration.ofSeconds(10);
   private static final JobStoreConfig KEPT =
-      new JobStoreConfig(Duration.ofDays(1), 1_000, 1 << 20, Duration.ofSeconds(15));
+      JobStores.config(Duration.ofDays(1), 1_000, 1 << 20, Duration.ofSeconds(15));
 
   private final KeyPair requesterKey = KeyPair.generate(new SecureRandom());
   private final KeyPair workerKey = KeyPair.generate(new SecureRandom());

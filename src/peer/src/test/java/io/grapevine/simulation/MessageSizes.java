@@ -25,11 +25,11 @@ import io.grapevine.network.wire.BidCodec;
 import io.grapevine.network.wire.BidMessage;
 import io.grapevine.network.wire.OfferCodec;
 import io.grapevine.network.wire.OutcomeCodec;
-import io.grapevine.network.wire.ReceiptCodec;
 import io.grapevine.network.wire.WorkCodec;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.testing.JobSamples;
+import io.grapevine.testing.SignedReceipts;
 import io.grapevine.worker.WorkerEffect;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -110,7 +110,7 @@ final class MessageSizes {
   }
 
   private Receipt receipt(KeyPair worker, int job) {
-    return ReceiptCodec.seal(
+    return SignedReceipts.seal(
         worker,
         new AttemptId(JobSamples.job(job), 1),
         keys.peerId(),
@@ -120,7 +120,7 @@ final class MessageSizes {
 
   int announcement() {
     Announcement announcement =
-        new Announcement(
+        JobSamples.announcement(
             keys.peerId(),
             "machine-0042",
             new TreeSet<>(Set.of(SpreadWorld.COMPUTE)),

@@ -125,18 +125,7 @@ public final class HeapBudget {
      * Grows the reservation to the size of a body. This never waits, because partly read bodies
      * could deadlock. A body above 1 MiB must leave a quarter of the budget free for smaller ones.
      *
-     * @throws NoMemoryException if the budget is exhausted
-     */
-    public Reserved growTo(long bytes) {
-      if (!tryGrowTo(bytes)) {
-        throw NoMemoryException.busy();
-      }
-      return this;
-    }
-
-    /**
-     * Like {@link #growTo}, but returns false if the budget is exhausted or the reservation is
-     * closed.
+     * @return false if the budget is exhausted or the reservation is closed
      */
     public synchronized boolean tryGrowTo(long bytes) {
       int spare = spare(bytes);

@@ -47,9 +47,4 @@ public final class RateLimit {
   public Duration untilNext(Instant now) {
     return max(Duration.ZERO, Duration.between(now.minus(interval), usedUntil));
   }
-
-  /** Whether a whole burst is allowed now. */
-  public boolean isUnused(Instant now) {
-    return !usedUntil.isAfter(now.minus(pause));
-  }
 }

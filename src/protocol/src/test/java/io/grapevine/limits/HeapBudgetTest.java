@@ -35,18 +35,18 @@ class HeapBudgetTest {
   void smallBodyPassesWhileOthersHaveAllMemory() {
     try (var _ = budget.reserve(10 * MB);
         HeapBudget.Reserved body = budget.reserve(0)) {
-      body.growTo(4_000);
+      assertThat(body.tryGrowTo(4_000)).isTrue();
 
-      assertThatExceptionOfType(NoMemoryException.class).isThrownBy(() -> body.growTo(MB));
+      assertThat(body.tryGrowTo(MB)).isFalse();
     }
     budget.reserve(10 * MB).close();
   }
 
   @Test
   void largeBodiesLeaveRoomForSmallerOnes() {
-    try (var _ = budget.reserve(0).growTo(6 * MB)) {
-      assertThatExceptionOfType(NoMemoryException.class)
-          .isThrownBy(() -> budget.reserve(0).growTo(2 * MB));
+    try (var large = budget.reserve(0)) {
+      assertThat(large.tryGrowTo(6 * MB)).isTrue();
+      assertThat(budget.reserve(0).tryGrowTo(2 * MB)).isFalse();
       budget.reserve(4 * MB).close();
     }
   }

@@ -25,11 +25,8 @@ class RateLimitTest {
 
   @Test
   void longPauseAllowsNoMoreThanABurst() {
-    assertThat(limit.isUnused(START)).isTrue();
     assertThat(limit.tryUse(START)).isTrue();
-    assertThat(limit.isUnused(START.plusMillis(99))).isFalse();
     Instant later = START.plusSeconds(60);
-    assertThat(limit.isUnused(later)).isTrue();
     for (int event = 0; event < 3; event++) {
       assertThat(limit.tryUse(later)).isTrue();
     }

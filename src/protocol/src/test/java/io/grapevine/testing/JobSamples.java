@@ -14,6 +14,9 @@ import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.data.KeyedDigest;
+import io.grapevine.job.message.Announcement;
+import io.grapevine.job.message.Subtype;
+import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Load;
 import io.grapevine.job.selection.OfferAnswer;
 import io.grapevine.job.selection.ReservationId;
@@ -23,7 +26,11 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** Values of the protocol for tests, each with what matters to the test and defaults beside it. */
 public final class JobSamples {
@@ -103,5 +110,28 @@ public final class JobSamples {
   /** The credential of a requester that has made an award itself. */
   public static AwardCredential credential(PeerId requester) {
     return new AwardCredential(requester, TOKEN, 0);
+  }
+
+  /** An announcement of a peer that is not paused, in a small network. */
+  public static Announcement announcement(
+      PeerId peer,
+      String name,
+      SortedSet<WorkType> workTypes,
+      @Nullable Load load,
+      String version,
+      List<Subtype> subtypes,
+      Attributes attributes) {
+    return new Announcement(
+        peer,
+        name,
+        workTypes,
+        load,
+        version,
+        subtypes,
+        attributes,
+        Announcement.MIN_INTERVAL,
+        Duration.ZERO,
+        List.of(),
+        Map.of());
   }
 }

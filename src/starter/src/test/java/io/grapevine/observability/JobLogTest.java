@@ -23,10 +23,10 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.message.Announcement;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.FakeCoordinationService.Peers;
+import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.JobStories;
 import java.time.Duration;
 import java.util.List;
@@ -96,7 +96,7 @@ class JobLogTest {
   void peerThatJoinsIsNamedWithWhatItDoes() {
     service.names().heard(Peers.numbered(1), "gpu-box", null);
     log.peerJoined(
-        new Announcement(
+        JobSamples.announcement(
             Peers.numbered(1),
             "gpu-box",
             new TreeSet<>(List.of(new WorkType("http"), new WorkType("echo"))),

@@ -14,7 +14,6 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.message.Announcement;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.testing.FakeCoordinationService;
@@ -234,7 +233,7 @@ class JobMetersTest {
   @Test
   void workersAreCountedByTypeOnlyOnARequester() {
     var said =
-        new Announcement(
+        JobSamples.announcement(
             Peers.numbered(1),
             "",
             new TreeSet<>(Set.of(new WorkType("mail"))),

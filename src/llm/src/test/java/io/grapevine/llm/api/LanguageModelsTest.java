@@ -19,13 +19,13 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
-import io.grapevine.job.message.Announcement;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.llm.worker.Model;
 import io.grapevine.rest.RestTest;
 import io.grapevine.testing.FakeCoordinationService.Peers;
+import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.JobStories;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -65,7 +65,7 @@ class LanguageModelsTest extends RestTest {
     service.names().heard(Peers.numbered(machine), "machine-" + machine, null);
     service.know(
         new KnownPeer(
-            new Announcement(
+            JobSamples.announcement(
                 Peers.numbered(machine),
                 "",
                 new TreeSet<>(),

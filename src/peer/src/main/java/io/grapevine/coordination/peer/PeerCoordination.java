@@ -17,7 +17,6 @@ import io.grapevine.coordination.ScheduleGuard;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
-import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
 import io.grapevine.coordination.machine.MonotonicClock;
@@ -409,11 +408,6 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   @Override
   public Instant now() {
     return clock.wall().instant();
-  }
-
-  /** The work types that this peer knows. */
-  public WorkCatalog catalog() {
-    return components.catalog();
   }
 
   @Override

@@ -43,13 +43,6 @@ public final class ReceiptCodec {
 
   private ReceiptCodec() {}
 
-  /** Signs a single receipt as the worker. */
-  public static Receipt seal(
-      KeyPair worker, AttemptId attempt, PeerId requester, Digest result, Usage usage) {
-    Bytes envelope = seal(worker, requester, List.of(new Statement(attempt, result, usage)));
-    return new Receipt(attempt, requester, worker.peerId(), result, usage, envelope);
-  }
-
   /**
    * Signs the receipts of 1 to {@value #MAX_RECEIPTS} different jobs, and returns their envelope.
    */

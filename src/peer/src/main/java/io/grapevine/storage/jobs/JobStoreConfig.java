@@ -19,14 +19,6 @@ public record JobStoreConfig(
     long maxKeptBytes,
     Duration lease,
     boolean mayBeShared) {
-  /**
-   * Creates the limits for a database that may be shared, and that keeps all finished jobs equally
-   * long.
-   */
-  public JobStoreConfig(Duration keptFor, long maxKept, long maxKeptBytes, Duration lease) {
-    this(keptFor, keptFor, maxKept, maxKeptBytes, lease, true);
-  }
-
   /** Returns a copy for a database that only this requester has open. */
   public JobStoreConfig unshared() {
     return new JobStoreConfig(keptFor, deadKeptFor, maxKept, maxKeptBytes, lease, false);

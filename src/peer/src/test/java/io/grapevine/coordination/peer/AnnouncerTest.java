@@ -36,7 +36,7 @@ class AnnouncerTest {
     Announcer announcer =
         new Announcer(
             () ->
-                new Announcement(
+                JobSamples.announcement(
                     CoordinationSamples.SELF,
                     "",
                     new TreeSet<>(),
@@ -109,7 +109,7 @@ class AnnouncerTest {
     Announcer announcer =
         new Announcer(
             () ->
-                new Announcement(
+                JobSamples.announcement(
                     CoordinationSamples.SELF, "", types, null, "1", List.of(), Attributes.NONE),
             announced -> seconds.add(Duration.between(CoordinationSamples.T0, now[0]).toSeconds()),
             CoordinationSamples.T0);

@@ -31,9 +31,11 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.FakeResultStore;
+import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.PeerComponentsBuilder;
 import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Settings;
+import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.StoredResult;
 import io.grapevine.worker.WorkerEffect;
@@ -139,7 +141,7 @@ class PeerCoordinationWorkerTest {
     network.onStart = events -> events.workerEvent(award(last));
     var config = Settings.worker(Map.of(ECHO, attempts)).maxResultsDisk(1_000).config();
     var restarted =
-        new PeerComponentsBuilder(network, new InMemoryJobStore(), bench.peer.catalog())
+        new PeerComponentsBuilder(network, new InMemoryJobStore(), new HandlerCatalog(List.of()))
             .worker(config, new FakeRunner())
             .bounds(PeerFixture.bounds(1, Duration.ZERO))
             .results(store);
@@ -220,7 +222,7 @@ class PeerCoordinationWorkerTest {
         .network
         .events()
         .announcementHeard(
-            new Announcement(
+            JobSamples.announcement(
                 peer(9),
                 "",
                 announcement.workTypes(),

@@ -11,6 +11,7 @@ import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.NoArchive;
 import java.time.Duration;
 import java.time.Instant;
@@ -136,7 +137,7 @@ class PeerDirectoryTest {
   }
 
   private static Announcement announcement(int number) {
-    return new Announcement(
+    return JobSamples.announcement(
         peer(number), "", new TreeSet<>(), null, "1", List.of(), Attributes.NONE);
   }
 

@@ -52,7 +52,6 @@ import io.grapevine.scheduler.SchedulerEffect.Dial;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.scheduler.queue.JobQueueLimits;
-import io.grapevine.storage.jobs.JobStoreConfig;
 import io.grapevine.storage.jobs.JobStores;
 import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.jobs.StoredJobs;
@@ -1158,7 +1157,7 @@ abstract class ScheduledJobsContract {
       this.id = id;
       store =
           JobStores.open(
-              database, id, new JobStoreConfig(YEAR.multipliedBy(9), 1_000, 1 << 20, lease), clock);
+              database, id, JobStores.config(YEAR.multipliedBy(9), 1_000, 1 << 20, lease), clock);
       FakeNetwork network = new FakeNetwork(id);
       network.onSend(sent -> answers(sent).forEach(network.events()::schedulerEvent));
       fixture =

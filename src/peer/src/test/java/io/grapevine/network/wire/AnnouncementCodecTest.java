@@ -13,6 +13,7 @@ import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.identity.PeerRecord;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.testing.JobSamples;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +25,8 @@ class AnnouncementCodecTest {
   private static final KeyPair AUTHOR = TestKeys.pair(1);
   private static final KeyPair OTHER = TestKeys.pair(2);
   private static final Announcement SAID =
-      new Announcement(AUTHOR.peerId(), "", new TreeSet<>(), null, "1", List.of(), Attributes.NONE);
+      JobSamples.announcement(
+          AUTHOR.peerId(), "", new TreeSet<>(), null, "1", List.of(), Attributes.NONE);
 
   private static PeerRecord origin(KeyPair of) throws MalformedException {
     return new PeerRecord(of.peerId(), 7, List.of(Multiaddr.parse("/ip4/198.51.100.7/tcp/1")));
@@ -47,7 +49,7 @@ class AnnouncementCodecTest {
             new WorkType("print"), "n".repeat(200), Attributes.of(Map.of("tray", "t".repeat(200))));
     List<Subtype> subtypes = Collections.nCopies(Subtype.MAX_COUNT, subtype);
     Announcement said =
-        new Announcement(
+        JobSamples.announcement(
             AUTHOR.peerId(), "", new TreeSet<>(), null, "1", subtypes, Attributes.NONE);
     byte[] message = AnnouncementCodec.encode(said, new byte[0]);
     assertThat(AnnouncementCodec.decode(message, AUTHOR.peerId()).announcement().subtypes())

@@ -22,6 +22,7 @@ import io.grapevine.libp2p.identity.SignedEnvelope;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.Randomised;
+import io.grapevine.testing.SignedReceipts;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -184,7 +185,7 @@ class CodecsTest {
   void envelopeThatIsCutOrChangedIsMalformed() {
     RandomValues values = new RandomValues(Randomised.ofSeed(11));
     Receipt receipt =
-        ReceiptCodec.seal(
+        SignedReceipts.seal(
             WORKER, values.attemptId(), REQUESTER.peerId(), values.digest(), values.usage());
     byte[] envelope = receipt.envelope().array();
     for (int i = 0; i < envelope.length; i++) {
@@ -211,7 +212,7 @@ class CodecsTest {
   void receiptThatItsWorkerDidNotSignIsMalformed() {
     RandomValues values = new RandomValues(Randomised.ofSeed(13));
     byte[] genuine =
-        ReceiptCodec.seal(
+        SignedReceipts.seal(
                 WORKER, values.attemptId(), REQUESTER.peerId(), values.digest(), values.usage())
             .envelope()
             .array();
@@ -226,7 +227,7 @@ class CodecsTest {
     RandomValues values = new RandomValues(Randomised.ofSeed(14));
     AttemptId attempt = values.attemptId();
     Receipt forOther =
-        ReceiptCodec.seal(WORKER, attempt, values.peer(), values.digest(), values.usage());
+        SignedReceipts.seal(WORKER, attempt, values.peer(), values.digest(), values.usage());
     Outcome boast =
         new Outcome(
             attempt.job(),
@@ -247,7 +248,7 @@ class CodecsTest {
   void envelopeIsValidForItsOwnPurposeOnly() {
     RandomValues values = new RandomValues(Randomised.ofSeed(15));
     byte[] receipt =
-        ReceiptCodec.seal(REQUESTER, values.attemptId(), SENDER, values.digest(), values.usage())
+        SignedReceipts.seal(REQUESTER, values.attemptId(), SENDER, values.digest(), values.usage())
             .envelope()
             .array();
     assertThatThrownBy(() -> OutcomeCodec.open(receipt)).isInstanceOf(MalformedException.class);

@@ -36,6 +36,7 @@ import io.grapevine.membership.MembershipException;
 import io.grapevine.membership.Rights;
 import io.grapevine.network.Topics;
 import io.grapevine.testing.JobSamples;
+import io.grapevine.testing.SignedReceipts;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -202,7 +203,7 @@ class ProtocolVectorsTest {
   }
 
   private static Receipt receipt(KeyPair requester, KeyPair worker) {
-    return ReceiptCodec.seal(worker, ATTEMPT, requester.peerId(), RESULT_DIGEST, USAGE);
+    return SignedReceipts.seal(worker, ATTEMPT, requester.peerId(), RESULT_DIGEST, USAGE);
   }
 
   private void outcome(KeyPair requester, KeyPair worker) throws MalformedException {

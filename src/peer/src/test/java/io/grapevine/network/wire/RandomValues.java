@@ -33,6 +33,7 @@ import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.Randomised;
+import io.grapevine.testing.SignedReceipts;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -231,7 +232,7 @@ public final class RandomValues {
     AttemptId attempt = attemptId();
     boolean succeeded = status == JobStatus.SUCCEEDED;
     @Nullable Receipt receipt =
-        succeeded ? ReceiptCodec.seal(worker, attempt, requester, digest(), usage()) : null;
+        succeeded ? SignedReceipts.seal(worker, attempt, requester, digest(), usage()) : null;
     @Nullable Failure failure = succeeded ? null : failure();
     @Nullable PeerId last = succeeded || random.nextBoolean() ? worker.peerId() : null;
     return new Outcome(

@@ -17,6 +17,7 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.testing.SignedReceipts;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Arrays;
@@ -104,7 +105,7 @@ class ReceiptCodecTest {
   /** A valid receipt with an unknown field at the end of its envelope. */
   private static byte[] padded(int size) {
     byte[] plain =
-        ReceiptCodec.seal(
+        SignedReceipts.seal(
                 WORKER,
                 new AttemptId(JOB, 1),
                 REQUESTER.peerId(),

@@ -2,6 +2,7 @@ package io.grapevine.storage.jobs;
 
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.sql.Database;
+import java.time.Duration;
 import java.time.InstantSource;
 
 /** Opens stores for tests, most of which need only the jobs of a {@link JobStorage}. */
@@ -15,5 +16,13 @@ public final class JobStores {
 
   public static JobStorage storageOf(SqlJobStore jobs) {
     return jobs.storage;
+  }
+
+  /**
+   * The limits for a database that may be shared, and that keeps all finished jobs equally long.
+   */
+  public static JobStoreConfig config(
+      Duration keptFor, long maxKept, long maxKeptBytes, Duration lease) {
+    return new JobStoreConfig(keptFor, keptFor, maxKept, maxKeptBytes, lease, true);
   }
 }

@@ -112,7 +112,7 @@ abstract class JobTreesContract {
         JobStores.open(
             database,
             identity.peerId(),
-            new JobStoreConfig(Duration.ofDays(1), 1_000, 1 << 28, PATIENCE),
+            JobStores.config(Duration.ofDays(1), 1_000, 1 << 28, PATIENCE),
             InstantSource.system());
     storageOf(store).eraseSecrets(catalog);
     Map<WorkType, Integer> slots = Map.of(SPLIT, 1, ECHO, 8, LOGIN, 1);
@@ -605,7 +605,7 @@ abstract class JobTreesContract {
             database,
             tables(),
             (QueueCounts) store.queue(),
-            new JobStoreConfig(Duration.ofDays(1), 1, bytes, PATIENCE),
+            JobStores.config(Duration.ofDays(1), 1, bytes, PATIENCE),
             InstantSource.system(),
             gone::add)
         .apply();

@@ -311,7 +311,7 @@ class PostgresBacklogTest {
   /** Plays the scheduler for one job, while the store is working on the backlog. */
   private static void runJobOfAnotherClient(Database database) {
     JobStoreConfig config =
-        new JobStoreConfig(Duration.ofDays(1), 1_000, 1 << 20, Duration.ofHours(1));
+        JobStores.config(Duration.ofDays(1), 1_000, 1 << 20, Duration.ofHours(1));
     InstantSource clock = InstantSource.fixed(Instant.EPOCH.plusNanos(1_000_000));
     JobEvent.Submitted job = StoredJobs.submitted(2, "bob", options -> options);
     long lane = Lanes.of(job.spec());

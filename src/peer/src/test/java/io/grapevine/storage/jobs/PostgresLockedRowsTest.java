@@ -35,7 +35,7 @@ class PostgresLockedRowsTest {
   private static final InstantSource CLOCK = InstantSource.fixed(START.plus(Duration.ofDays(1)));
   private static final String READY = "waits_for = 'WORKER'";
   private static final JobStoreConfig BY_AGE =
-      new JobStoreConfig(Duration.ZERO, 20, 1 << 20, StoredJobs.CONFIG.lease());
+      JobStores.config(Duration.ZERO, 20, 1 << 20, StoredJobs.CONFIG.lease());
 
   private Database database;
   private SqlJobStore store;

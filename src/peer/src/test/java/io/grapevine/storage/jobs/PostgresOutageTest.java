@@ -38,7 +38,7 @@ class PostgresOutageTest {
             Duration.ofMillis(200),
             32_768,
             128L << 20);
-    JobStoreConfig bounds = new JobStoreConfig(Duration.ofDays(9_999), 1_000, 1 << 20, LEASE);
+    JobStoreConfig bounds = JobStores.config(Duration.ofDays(9_999), 1_000, 1 << 20, LEASE);
     try (Database database = Database.open(config);
         SqlJobStore store =
             JobStores.open(database, StoredJobs.SELF, bounds, InstantSource.system())) {

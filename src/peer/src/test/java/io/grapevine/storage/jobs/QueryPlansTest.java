@@ -134,7 +134,7 @@ class QueryPlansTest {
         store.append(StoredJobs.refused(number), null).join();
       }
     }
-    JobStoreConfig none = new JobStoreConfig(CONFIG.keptFor(), 0, 0, CONFIG.lease());
+    JobStoreConfig none = JobStores.config(CONFIG.keptFor(), 0, 0, CONFIG.lease());
     List<JobId> deleted = new ArrayList<>();
     Retention retention =
         new Retention(

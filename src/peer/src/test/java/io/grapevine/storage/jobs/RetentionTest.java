@@ -45,7 +45,7 @@ abstract class RetentionTest {
   private static final Duration DAY = Duration.ofDays(1);
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final JobStoreConfig KEEP_NONE =
-      new JobStoreConfig(Duration.ZERO, 20, 1 << 20, LEASE);
+      JobStores.config(Duration.ZERO, 20, 1 << 20, LEASE);
 
   Database database;
   private SqlJobStore store;
@@ -73,7 +73,7 @@ abstract class RetentionTest {
     store.append(refused(1), null).join();
     finish(2, 250);
     store.admit(submitted(300), null, null).join();
-    assertThat(apply(new JobStoreConfig(LONG, 20, 1 << 20, LEASE))).hasSize(231).contains(job(1));
+    assertThat(apply(JobStores.config(LONG, 20, 1 << 20, LEASE))).hasSize(231).contains(job(1));
     assertThat(store.find(job(1))).as("also not remembered in memory").isEmpty();
     assertThat(store.find(job(251))).isPresent();
     assertThat(store.find(job(300))).as("unfinished jobs stay").isPresent();
@@ -133,7 +133,7 @@ abstract class RetentionTest {
   @Test
   void deadJobsAreCountedOnlyIfTheyAreDeletedBeforeTheirTime() {
     finish(1, 3);
-    retention(new JobStoreConfig(LONG, 1, 1 << 20, LEASE), DAY).apply();
+    retention(JobStores.config(LONG, 1, 1 << 20, LEASE), DAY).apply();
     retention(KEEP_NONE, DAY).apply();
     assertThat(count("jobs")).isZero();
     assertThat(store.queue().deadJobsDeletedEarly()).isEqualTo(2);
@@ -156,7 +156,7 @@ abstract class RetentionTest {
     store.append(refused(2), null).join();
     store.append(refused(1), null).join();
     finish(3, 2);
-    JobStoreConfig oneJob = new JobStoreConfig(LONG, 1, 1 << 20, LEASE);
+    JobStoreConfig oneJob = JobStores.config(LONG, 1, 1 << 20, LEASE);
     InstantSource muchLater = InstantSource.fixed(START.plus(LONG.multipliedBy(2)));
 
     assertThat(apply(oneJob)).containsExactly(job(3));
@@ -178,8 +178,8 @@ abstract class RetentionTest {
     }
     long each = submitted(1).spec().payload().size();
 
-    assertThat(apply(new JobStoreConfig(LONG, 8, 1 << 20, LEASE))).hasSize(2);
-    assertThat(apply(new JobStoreConfig(LONG, 8, 6 * each + 3, LEASE))).hasSize(2);
+    assertThat(apply(JobStores.config(LONG, 8, 1 << 20, LEASE))).hasSize(2);
+    assertThat(apply(JobStores.config(LONG, 8, 6 * each + 3, LEASE))).hasSize(2);
 
     assertThat(store.find(job(1))).isPresent();
     assertThat(store.find(job(2))).isPresent();
@@ -288,7 +288,7 @@ abstract class RetentionTest {
   void jobsThatAreTooOldAreDeleted() {
     finish(1, 10);
     InstantSource later = InstantSource.fixed(START.plusSeconds(5).plus(LONG).plusNanos(1));
-    assertThat(apply(new JobStoreConfig(LONG, 20, 1 << 20, LEASE), later))
+    assertThat(apply(JobStores.config(LONG, 20, 1 << 20, LEASE), later))
         .containsExactly(job(1), job(2), job(3), job(4), job(5));
   }
 
@@ -296,7 +296,7 @@ abstract class RetentionTest {
   void oldestJobsAreDeletedUntilTheRestIsSmallEnough() {
     finish(1, 9);
     long each = submitted(1).spec().payload().size();
-    assertThat(apply(new JobStoreConfig(LONG, 20, 4 * each, LEASE)))
+    assertThat(apply(JobStores.config(LONG, 20, 4 * each, LEASE)))
         .containsExactly(job(1), job(2), job(3), job(4), job(5));
   }
 
@@ -312,7 +312,7 @@ abstract class RetentionTest {
     }
     store.append(refused(2), null).join();
     List.of(1, 3, 4).forEach(this::succeed);
-    JobStoreConfig onePayload = new JobStoreConfig(LONG, 20, size + 1_000, LEASE);
+    JobStoreConfig onePayload = JobStores.config(LONG, 20, size + 1_000, LEASE);
 
     assertThat(apply(onePayload, after(DAY))).isEmpty();
     assertThat(apply(onePayload, after(DAY))).isEmpty();
@@ -332,7 +332,7 @@ abstract class RetentionTest {
     long each = submitted(100).spec().payload().size();
     long commits = database.writer().stats().groups();
 
-    assertThat(apply(new JobStoreConfig(LONG, 1_000, 100 * each, LEASE))).hasSize(100);
+    assertThat(apply(JobStores.config(LONG, 1_000, 100 * each, LEASE))).hasSize(100);
 
     // Each portion takes one transaction that reads it, and one that deletes it.
     assertThat(database.writer().stats().groups() - commits).isLessThan(2 * 10);
@@ -344,11 +344,11 @@ abstract class RetentionTest {
     batch(1, 150);
     finish(500, 3);
     InstantSource later = InstantSource.fixed(START.plus(LONG).plus(LONG));
-    assertThat(apply(new JobStoreConfig(LONG, 2, 1, LEASE), later))
+    assertThat(apply(JobStores.config(LONG, 2, 1, LEASE), later))
         .containsExactly(job(500), job(501), job(502));
 
     assertThat(count("jobs")).isEqualTo(151);
-    assertThat(apply(new JobStoreConfig(LONG, 2, 1, LEASE), later)).isEmpty();
+    assertThat(apply(JobStores.config(LONG, 2, 1, LEASE), later)).isEmpty();
   }
 
   @Test
@@ -356,8 +356,8 @@ abstract class RetentionTest {
     batch(1, 50);
     store.append(refused(1), null).join();
     finish(500, 3);
-    assertThat(apply(new JobStoreConfig(LONG, 4, 1 << 20, LEASE))).isEmpty();
-    assertThat(apply(new JobStoreConfig(LONG, 3, 1 << 20, LEASE))).containsExactly(job(1));
+    assertThat(apply(JobStores.config(LONG, 4, 1 << 20, LEASE))).isEmpty();
+    assertThat(apply(JobStores.config(LONG, 3, 1 << 20, LEASE))).containsExactly(job(1));
   }
 
   List<JobId> apply(JobStoreConfig config) {

@@ -35,7 +35,7 @@ class SqliteRetentionTest extends RetentionTest {
     long before = pages("freelist_count");
     assertThat(before).isGreaterThan(4_000);
     long transactions = database.writer().stats().groups();
-    apply(new JobStoreConfig(LONG, 20, 1 << 20, LEASE));
+    apply(JobStores.config(LONG, 20, 1 << 20, LEASE));
     assertThat(database.writer().stats().groups() - transactions).isLessThan(10);
     assertThat(pages("freelist_count")).isLessThan(2_600);
     assertThat(pages("page_count")).isLessThan(before);

@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 public final class StoredJobs {
   public static final PeerId SELF = peer(1_000);
   public static final JobStoreConfig CONFIG =
-      new JobStoreConfig(Duration.ofDays(99_999), 1_000, 1 << 20, Duration.ofSeconds(30));
+      JobStores.config(Duration.ofDays(99_999), 1_000, 1 << 20, Duration.ofSeconds(30));
 
   private StoredJobs() {}
 

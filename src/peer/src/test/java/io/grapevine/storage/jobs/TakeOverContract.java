@@ -45,7 +45,7 @@ abstract class TakeOverContract {
 
   private SqlJobStore requester(int number) {
     Database database = database();
-    JobStoreConfig config = new JobStoreConfig(Duration.ofDays(9_999), 1_000, 1 << 20, LEASE);
+    JobStoreConfig config = JobStores.config(Duration.ofDays(9_999), 1_000, 1 << 20, LEASE);
     SqlJobStore store = JobStores.open(database, peer(number), config, InstantSource.system());
     opened.add(store);
     return store;
@@ -61,7 +61,7 @@ abstract class TakeOverContract {
   @Test
   void callbackIsLeftToItsLivingRequesterAndThenClaimedByOneOther() {
     JobStoreConfig longLease =
-        new JobStoreConfig(Duration.ofDays(9_999), 9, 1 << 20, Duration.ofHours(1));
+        JobStores.config(Duration.ofDays(9_999), 9, 1 << 20, Duration.ofHours(1));
     SqlJobStore owner = JobStores.open(database(), peer(1), longLease, InstantSource.system());
     storageOf(owner).callbacks().onAdded(() -> {});
     owner

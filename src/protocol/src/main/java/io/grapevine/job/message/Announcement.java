@@ -69,29 +69,6 @@ public record Announcement(
     interval = inRange(interval.toMillis());
   }
 
-  /** An announcement of a peer that is not paused, in a small network. */
-  public Announcement(
-      PeerId peer,
-      String name,
-      SortedSet<WorkType> workTypes,
-      @Nullable Load load,
-      String version,
-      List<Subtype> subtypes,
-      Attributes attributes) {
-    this(
-        peer,
-        name,
-        workTypes,
-        load,
-        version,
-        subtypes,
-        attributes,
-        MIN_INTERVAL,
-        Duration.ZERO,
-        List.of(),
-        Map.of());
-  }
-
   /**
    * The interval at which a peer announces itself. Every peer hears every announcement, so the
    * interval grows with the network, as that of RTCP does (RFC 3550, section 6.2): all peers

@@ -12,6 +12,7 @@ import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.network.NetworkObserver;
 import io.grapevine.network.Networks;
+import io.grapevine.testing.JobSamples;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -60,7 +61,7 @@ class PaceKeepersTest {
 
   private static KnownPeer worker(Host peer) {
     Announcement announcement =
-        new Announcement(
+        JobSamples.announcement(
             peer.peerId(), "", new TreeSet<>(List.of(TYPE)), null, "", List.of(), Attributes.NONE);
     return new KnownPeer(announcement, Instant.EPOCH, false);
   }

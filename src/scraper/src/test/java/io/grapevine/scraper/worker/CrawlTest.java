@@ -60,7 +60,7 @@ class CrawlTest {
   private static final Duration PATIENCE = Duration.ofSeconds(40);
 
   private static final JobStoreConfig KEPT =
-      new JobStoreConfig(Duration.ofDays(1), 10_000, 1 << 28, Duration.ofSeconds(15));
+      JobStores.config(Duration.ofDays(1), 10_000, 1 << 28, Duration.ofSeconds(15));
 
   private final KeyPair identity = KeyPair.generate(new SecureRandom());
   private final Map<String, Integer> fetched = new ConcurrentHashMap<>();

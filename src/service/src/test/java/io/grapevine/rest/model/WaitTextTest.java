@@ -78,7 +78,7 @@ class WaitTextTest {
   private String text(String type, WaitReason reason, Requirement... hard) {
     List<WorkType> types = Stream.of("web-scrape", "echo", "http").map(WorkType::new).toList();
     Announcement own =
-        new Announcement(
+        JobSamples.announcement(
             peer(1), "gpu-box", new TreeSet<>(types), null, "1", List.of(), Attributes.NONE);
     Requirements wanted = new Requirements(List.of(hard), List.of());
     JobSpec job =

@@ -9,7 +9,6 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
-import io.grapevine.job.message.Announcement;
 import io.grapevine.job.message.OutcomeEnvelope;
 import io.grapevine.job.message.Subtype;
 import io.grapevine.job.selection.Attributes;
@@ -17,6 +16,7 @@ import io.grapevine.job.selection.Load;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.RestTest;
 import io.grapevine.testing.FakeCoordinationService.Peers;
+import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.JobStories;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +43,7 @@ class NetworkResourcesTest extends RestTest {
     service.know(peer(1, true, "echo", "http"));
     service.know(
         new KnownPeer(
-            new Announcement(
+            JobSamples.announcement(
                 Peers.numbered(2), "", new TreeSet<>(), null, "1.0", List.of(), Attributes.NONE),
             JobStories.NOW,
             false));
@@ -203,7 +203,7 @@ class NetworkResourcesTest extends RestTest {
       workTypes.add(new WorkType(type));
     }
     return new KnownPeer(
-        new Announcement(
+        JobSamples.announcement(
             Peers.numbered(number),
             "",
             workTypes,
