@@ -135,7 +135,7 @@ public interface CoordinationService {
     if (job.spec().parent() != null) {
       return "The job is a child of %s, and is deleted with it.".formatted(job.spec().parent());
     }
-    if (!job.spec().isPlain()) {
+    if (job.spec().isLive()) {
       return "A live job cannot be deleted. It is removed by itself later.";
     }
     return job.status().isFinal()

@@ -46,11 +46,6 @@ public record JobSpec(
     return options.delivery() == Delivery.LIVE;
   }
 
-  /** Whether the job is in the store, as all but live ones are. */
-  public boolean isPlain() {
-    return !isLive();
-  }
-
   /** Whether its payload is a list of children, so that no worker gets the job itself. */
   public boolean isBatch() {
     return ListTypes.isBatch(payload.mediaType());

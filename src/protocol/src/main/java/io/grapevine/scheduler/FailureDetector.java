@@ -122,7 +122,7 @@ final class FailureDetector {
     Duration workTime =
         limit == null
             ? timeLeft()
-            : min(spec.isPlain() ? limit : limit.plus(config.dialTimeout()), timeLeft());
+            : min(spec.isLive() ? limit.plus(config.dialTimeout()) : limit, timeLeft());
     var award =
         new SchedulerEffect.Dial(
             spec,
@@ -165,7 +165,7 @@ final class FailureDetector {
   void confirmed(Attempt attempt) {
     // A worker that is heard applies the timeout itself, since only it knows when the handler
     // began.
-    attempt.timesOutAt = spec.isPlain() ? Instant.MAX : timeoutOf(attempt);
+    attempt.timesOutAt = spec.isLive() ? timeoutOf(attempt) : Instant.MAX;
     if (attempt.isLost()) {
       // The worker may have finished meanwhile, and gets the time to send its result.
       attempt.timesOutAt = max(attempt.timesOutAt, now().plus(config.reconnect().grace()));
@@ -247,7 +247,7 @@ final class FailureDetector {
   private Instant timeoutOf(Attempt attempt) {
     Duration limit = spec.options().attemptTimeout();
     Instant start = requireNonNullElse(attempt.startedAt, attempt.awardedAt);
-    if (spec.isPlain() && (attempt.isHeld || spec.payload().bytes().isLarge())) {
+    if (!spec.isLive() && (attempt.isHeld || spec.payload().bytes().isLarge())) {
       // It may have waited for a slot or for its payload until its worker was last heard.
       start = max(start, heardAt);
     }
@@ -256,7 +256,7 @@ final class FailureDetector {
     }
     Instant end = min(start, now()).plus(limit);
     // A handler may be overdue, and must not run twice because of one broken connection.
-    return spec.isPlain() ? max(end, heardAt.plus(config.lease())) : end;
+    return spec.isLive() ? end : max(end, heardAt.plus(config.lease()));
   }
 
   // Silence

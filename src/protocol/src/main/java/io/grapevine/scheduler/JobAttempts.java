@@ -123,7 +123,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
     this.attempts =
         new AttemptBudget(
             spec.maxAttempts(),
-            spec.isPlain() && spec.options().delivery() != Delivery.AT_MOST_ONCE);
+            !spec.isLive() && spec.options().delivery() != Delivery.AT_MOST_ONCE);
     this.mismatches = new Mismatches(attempts, registry);
     this.outcomes = new OutcomeFactory(spec, config.self(), attempts);
 
@@ -459,7 +459,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
     long reward = dispatcher.startBudgets().of(spec).reward();
     Outcome rewarded =
         result == null || outcome.worker() == null ? outcome : outcome.withReward(reward);
-    if (result != null && spec.isPlain() && ListTypes.isChildren(result.mediaType())) {
+    if (result != null && !spec.isLive() && ListTypes.isChildren(result.mediaType())) {
       writeAhead.fanOut(rewarded, result);
     } else {
       writeAhead.conclude(rewarded, result);
@@ -632,7 +632,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
       }
       // The work did not begin, so even an at-most-once job may wait again.
       failOver(attempt, AttemptEnd.NOT_BEGUN, failure.detail(), false);
-    } else if (failure.schema() != null && spec.isPlain()) {
+    } else if (failure.schema() != null && !spec.isLive()) {
       failOver(attempt, AttemptEnd.NOT_BEGUN, failure.detail(), false);
     } else if (failure.code() == FailureCode.DEADLINE_EXCEEDED
         && spec.options().attemptTimeout() != null) {
@@ -678,7 +678,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
     if (!attempt.isProvenBy(event.receipt(), config.self())) {
       invalidResult(attempt, "the receipt is for another attempt, requester or worker");
     } else {
-      if (spec.isPlain() && isOwn(attempt)) {
+      if (!spec.isLive() && isOwn(attempt)) {
         registry
             .worker(attempt.worker)
             .delivered(attempt, event.receipt().usage(), event.slotFor().isPositive(), now());

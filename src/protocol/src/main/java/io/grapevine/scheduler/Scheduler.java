@@ -347,7 +347,7 @@ public final class Scheduler {
       reject(spec, Rejection.STORE_UNAVAILABLE);
     } else if (spec.isLive() && !queue.hasRoom(spec)) {
       reject(spec, Rejection.QUEUE_FULL);
-    } else if (spec.isPlain()) {
+    } else if (!spec.isLive()) {
       dispatcher
           .grantIfAlone(spec, effects.now())
           .ifPresentOrElse(
@@ -411,7 +411,7 @@ public final class Scheduler {
     if (isIdle) {
       queue.stop(id);
     }
-    if (job.spec.isPlain() && isIdle != idleClaims.has(id)) {
+    if (!job.spec.isLive() && isIdle != idleClaims.has(id)) {
       idleClaims.set(id, Optional.of(effects.now().plus(MAX_IDLE_CLAIM)).filter(_ -> isIdle));
     }
   }
@@ -603,7 +603,7 @@ public final class Scheduler {
         && !job.hasWorker()
         && !job.isOver()
         && !admissions.containsKey(id)) {
-      if (job.spec.isPlain()) {
+      if (!job.spec.isLive()) {
         giveBack(job);
         await(job);
       } else {
