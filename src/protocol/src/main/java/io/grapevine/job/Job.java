@@ -142,20 +142,9 @@ public record Job(
     }
     return switch (event) {
       case JobEvent.Submitted submitted -> submitted(submitted);
-      case JobEvent.Resumed(var _, var _, PeerId next) ->
-          new Job(
-              spec, next, submittedAt, status, refusals, attempts, outcome, finishedAt, isParent);
+      case JobEvent.Resumed(var _, var _, PeerId next) -> movedTo(next);
       case JobEvent.Released(var _, var _, PeerId next, var _) ->
-          new Job(
-              spec,
-              next,
-              submittedAt,
-              JobStatus.QUEUED,
-              refusals,
-              attempts,
-              outcome,
-              finishedAt,
-              isParent);
+          movedTo(next).with(JobStatus.QUEUED, attempts);
       case JobEvent.FannedOut _ ->
           new Job(
               spec,
@@ -211,6 +200,11 @@ public record Job(
   /** The job once the store has found it due, which leaves no entry in its history. */
   public Job due() {
     return status == JobStatus.SCHEDULED ? with(JobStatus.QUEUED, attempts) : this;
+  }
+
+  private Job movedTo(PeerId next) {
+    return new Job(
+        spec, next, submittedAt, status, refusals, attempts, outcome, finishedAt, isParent);
   }
 
   private Job with(JobStatus next, List<Attempt> changed) {

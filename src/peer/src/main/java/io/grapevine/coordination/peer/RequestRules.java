@@ -330,7 +330,7 @@ final class RequestRules {
     return timeout != null && timeout.compareTo(config.maxTimeout()) > 0;
   }
 
-  private static Optional<Submission> outOfRange(String field, String detail) {
+  static Optional<Submission> outOfRange(String field, String detail) {
     return Optional.of(new Submission.OutOfRange(field, detail));
   }
 

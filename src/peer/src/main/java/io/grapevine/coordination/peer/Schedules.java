@@ -1,5 +1,6 @@
 package io.grapevine.coordination.peer;
 
+import static io.grapevine.coordination.peer.RequestRules.outOfRange;
 import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.Cron;
@@ -179,10 +180,6 @@ public final class Schedules implements ScheduleService, AutoCloseable {
       return outOfRange("labels", "must leave room for the label " + Schedule.LABEL);
     }
     return Optional.empty();
-  }
-
-  private static Optional<Submission> outOfRange(String field, String detail) {
-    return Optional.of(new Submission.OutOfRange(field, detail));
   }
 
   private Optional<Submission> quota(String client) {

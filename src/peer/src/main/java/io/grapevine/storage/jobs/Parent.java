@@ -487,11 +487,8 @@ final class Parent {
       throw new Spool.FullException(child.payload().size(), null);
     }
     JobEvent.Submitted entry = context.policy().entry(spec, child);
-    JobTables.NewJob stored =
-        context
-            .storage()
-            .jobs()
-            .unclaimed(entry, context.storage().jobs().keep(child.payload()), null);
+    SqlJobStore jobs = context.storage().jobs();
+    JobTables.NewJob stored = jobs.unclaimed(entry, jobs.keep(child.payload()), null);
     writes.add(batch -> tables.insert(batch, stored, _ -> {}));
     children.add(entry);
     return entry.job();
