@@ -12,6 +12,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.batch.BatchPlan;
+import io.grapevine.job.data.JsonText;
 import io.grapevine.rest.RestTest;
 import io.grapevine.scraper.worker.CrawlPlan;
 import io.grapevine.scraper.worker.CrawlScope;
@@ -136,6 +137,14 @@ class CrawlsTest extends RestTest {
     assertThat(problem.path("errors").findValuesAsString("detail"))
         .contains("must be HOST, DOMAIN or ANY");
     assertThat(service.requests()).isEmpty();
+  }
+
+  @Test
+  void settingsThatAreNestedTooDeeplyAreRefused() throws Exception {
+    String deep = "[".repeat(JsonText.MAX_DEPTH) + "]".repeat(JsonText.MAX_DEPTH);
+    String crawl = "{\"urls\":[\"http://a.example/\"],\"page\":{\"a\":%s}}".formatted(deep);
+
+    problem(post(PATH, crawl), 400, "malformed-json", "Malformed JSON");
   }
 
   @Test
