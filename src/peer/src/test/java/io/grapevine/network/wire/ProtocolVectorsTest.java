@@ -3,23 +3,37 @@ package io.grapevine.network.wire;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import io.grapevine.coordination.Child;
+import io.grapevine.coordination.ChildList;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.AwardCredential;
 import io.grapevine.job.AwardToken;
 import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.LogPiece;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Priority;
+import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
+import io.grapevine.job.Refusal;
+import io.grapevine.job.RefusalReason;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
+import io.grapevine.job.message.Announcement;
 import io.grapevine.job.message.Bid;
+import io.grapevine.job.message.DeclineReason;
 import io.grapevine.job.message.Offer;
 import io.grapevine.job.message.Sample;
+import io.grapevine.job.message.Subtype;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Load;
 import io.grapevine.job.selection.ReservationId;
@@ -46,6 +60,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -53,9 +68,9 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The test vectors beside {@code docs/reference/wire-protocol.md} are one echo job, made by the
- * production codecs. A change of the wire format changes the file, so the page cannot drift
- * unnoticed.
+ * The test vectors beside {@code docs/reference/wire-protocol.md} are one echo job and an example
+ * of each other message, made by the production codecs. A change of the wire format changes the
+ * file, so the page cannot drift unnoticed.
  */
 class ProtocolVectorsTest {
   private static final Path FILE = Path.of("docs/reference/protocol-vectors.json");
@@ -107,6 +122,16 @@ class ProtocolVectorsTest {
     streams(requester, worker);
     outcome(requester, worker);
     members(requester, worker.peerId());
+    otherWorkMessages();
+    children(requester, worker);
+    announcement(worker);
+    questions();
+    assertThat(
+            Stream.of(Part.getDescriptor(), BidFrame.getDescriptor())
+                .flatMap(frame -> frame.getOneofs().getFirst().getFields().stream())
+                .map(kind -> kind.getJsonName()))
+        .as("each kind of message has a vector")
+        .isSubsetOf(vectors.propertyNames());
 
     String renewed = JSON.writerWithDefaultPrettyPrinter().writeValueAsString(vectors) + "\n";
     if (Boolean.getBoolean("docs.renew")) {
@@ -162,6 +187,8 @@ class ProtocolVectorsTest {
             null,
             Attributes.NONE);
     stream("bid", BidCodec.encode(new BidMessage.Placed(bid)), new byte[0]);
+    Refusal refusal = new Refusal(OFFER, worker.peerId(), RefusalReason.BUSY, "no free slot");
+    stream("refusal", BidCodec.encode(new BidMessage.Refused(refusal)), new byte[0]);
     WorkMessage.Award award =
         new WorkMessage.Award(
             ATTEMPT,
@@ -200,6 +227,97 @@ class ProtocolVectorsTest {
         "confirmationAndResult",
         frame(receipt.envelope(), new WorkMessage.Confirmation(false, 0), result),
         content);
+  }
+
+  private void otherWorkMessages() throws IOException {
+    byte[] none = new byte[0];
+    Failure failure =
+        new Failure(
+            FailureCode.WORK_FAILED, "no paper", true, Duration.ofSeconds(30), "at print", null);
+    work("decline", new WorkMessage.Decline(DeclineReason.NO_CAPACITY, "no free slot"), none);
+    work("progress", new WorkMessage.Progressed(new Progress(50, "page 1 of 2")), none);
+    work("largeResult", new WorkMessage.LargeResult(SLOT_TIME), none);
+    work("failure", new WorkMessage.WorkFailure(failure, true, SLOT_TIME), none);
+    work(
+        "mismatch",
+        new WorkMessage.WorkFailure(Failure.mismatch("v2", "lang is missing"), false, SLOT_TIME),
+        none);
+    work("cancel", new WorkMessage.Cancel("not needed"), none);
+    work("reset", new WorkMessage.Reset(), none);
+  }
+
+  /** A result that lists one child and a last step. */
+  private void children(KeyPair requester, KeyPair worker) throws IOException {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    ChildList.write(new Child(TYPE, PAYLOAD, JobOptions.builder().maxAttempts(5).build()), out);
+    ChildList.write(new Child(TYPE, PAYLOAD, JobOptions.DEFAULTS, true, "results"), out);
+    byte[] list = out.toByteArray();
+    Receipt receipt =
+        SignedReceipts.seal(
+            worker,
+            ATTEMPT,
+            requester.peerId(),
+            JobSamples.keyedDigest(DIGEST_KEY, Bytes.wrap(list)),
+            new Usage(Duration.ofMillis(2), PAYLOAD.size(), list.length));
+    var result = new WorkMessage.Result(ListTypes.CHILDREN, list.length, SLOT_TIME);
+    stream("resultWithChildren", frame(receipt.envelope(), result), list);
+  }
+
+  private void announcement(KeyPair worker) throws MalformedException {
+    Attributes attributes = Attributes.of(Map.of("zone", "eu"));
+    Announcement announcement =
+        new Announcement(
+            worker.peerId(),
+            "studio",
+            new TreeSet<>(Set.of(TYPE)),
+            new Load(0, 2, 4, 0.25, 0.5),
+            "0.1.0",
+            List.of(new Subtype(TYPE, "loud", attributes)),
+            attributes,
+            Duration.ofSeconds(20),
+            Duration.ofMinutes(1),
+            List.of(Announcement.LEDGER),
+            Map.of(new WorkType("print"), "no paper"));
+    PeerRecord record =
+        new PeerRecord(worker.peerId(), 1, List.of(Multiaddr.parse("/ip4/192.0.2.2/tcp/4001")));
+    gossip(
+        "announcement",
+        worker,
+        Topics.PEERS,
+        AnnouncementCodec.encode(announcement, record.seal(worker).encoded()));
+  }
+
+  /** These messages have no codec, so their vectors pin the numbers and types of their fields. */
+  private void questions() throws IOException {
+    message(
+        "attemptRequest",
+        AttemptRequest.newBuilder().setJobId(WireFields.jobId(JOB)).setAttempt(1));
+    message("attemptAnswer", AttemptAnswer.newBuilder().setOver(true));
+    message("workTypeRequest", WorkTypeRequest.newBuilder().setWorkType(TYPE.name()));
+    message(
+        "workTypeAnswer",
+        WorkTypeAnswer.newBuilder()
+            .setDescription("Returns its payload.")
+            .setPayloadSchema("{}")
+            .setExample("1"));
+    message("ledgerRequest", LedgerRequest.newBuilder().setMaxAgeMs(60_000));
+    message(
+        "ledgerAnswer", LedgerAnswer.newBuilder().addEnvelopes(vector("/outcome/data")).setNext(2));
+    message("nextLedgerRequest", LedgerRequest.newBuilder().setFrom(2));
+    message(
+        "memberMessage",
+        MemberMessage.newBuilder()
+            .addStatements(vector("/members/statements/0"))
+            .setSecret(vector("/job/digestKey"))
+            .setVerdict(MemberVerdict.MEMBER_VERDICT_ADMITTED));
+  }
+
+  private ByteString vector(String pointer) {
+    return ByteString.fromHex(vectors.requiredAt(pointer).asString());
+  }
+
+  private void message(String name, MessageLite.Builder message) throws IOException {
+    stream(name, message.build().toByteArray(), new byte[0]);
   }
 
   private static Receipt receipt(KeyPair requester, KeyPair worker) {
