@@ -2,29 +2,58 @@ package io.grapevine.storage.jobs;
 
 import static io.grapevine.storage.jobs.JobStores.storageOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.coordination.Child;
+import io.grapevine.coordination.ChildPolicy;
 import io.grapevine.coordination.Cron;
+import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.Schedule;
+import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.WorkCatalog;
+import io.grapevine.job.BackoffPolicy;
+import io.grapevine.job.Client;
 import io.grapevine.job.Content;
+import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.JobStatus;
+import io.grapevine.job.ListTypes;
+import io.grapevine.job.Outcome;
+import io.grapevine.job.Priority;
+import io.grapevine.job.selection.Comparison;
+import io.grapevine.job.selection.Requirement;
+import io.grapevine.job.selection.Requirements;
 import io.grapevine.ledger.WorkRole;
+import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.queue.Lanes;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.testing.JobSamples;
+import io.grapevine.testing.PeerSettings;
+import io.grapevine.work.runner.HandlerCatalog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.core.io.ClassPathResource;
@@ -39,16 +68,30 @@ class ReleasedStoreTest {
       StoredJobs.submitted(
           3, "ada", options -> options.workers(Set.of(JobSamples.peer(5), JobSamples.peer(6))));
 
-  @Test
-  void storeOfTheFirstVersionIsRead(@TempDir Path folder) throws IOException, SQLException {
-    String url = "jdbc:sqlite:" + folder.resolve("old.db");
+  private static final JobId PARENT = JobSamples.job(10);
+
+  /** The payload of each child is the number of its job. */
+  private static final String CHILDREN =
+      """
+      {"type":"echo","payload":11}
+      {"type":"echo","payload":12}
+      """;
+
+  private String url;
+
+  @BeforeEach
+  void restore(@TempDir Path folder) throws IOException, SQLException {
+    url = "jdbc:sqlite:" + folder.resolve("old.db");
     try (Connection connection = DriverManager.getConnection(url);
         Statement statement = connection.createStatement()) {
       statement.executeUpdate(
           new ClassPathResource("store-0.1.sql", ReleasedStoreTest.class)
               .getContentAsString(UTF_8));
     }
+  }
 
+  @Test
+  void storeOfTheFirstVersionIsRead() {
     try (Database database = Database.open(DatabaseConfig.of(url));
         SqlJobStore store = open(database)) {
       assertThat(store.result(JobSamples.job(1))).contains(RESULT);
@@ -64,12 +107,140 @@ class ReleasedStoreTest {
       assertThat(
               database
                   .reads()
-                  .sql("SELECT lane FROM jobs WHERE waits_for = 'WORKER'")
+                  .sql("SELECT lane FROM jobs WHERE waits_for = 'WORKER' AND parent IS NULL")
                   .query(Long.class)
                   .single())
           .isEqualTo(Lanes.of(WAITING.spec()));
       assertThat(storageOf(store).schedules().find(NIGHTLY).orElseThrow().definition()).isNotNull();
     }
+  }
+
+  @Test
+  void idempotencyKeyRecallsItsJobOnlyForAnIdenticalRequest() {
+    try (Database database = Database.open(DatabaseConfig.of(url));
+        SqlJobStore store = open(database)) {
+      assertThat(recall(store, order(3)))
+          .isEqualTo(new Submission.Repeated(store.find(JobSamples.job(6)).orElseThrow()));
+      assertThat(recall(store, order(4))).isEqualTo(new Submission.KeyConflict(JobSamples.job(6)));
+    }
+  }
+
+  @Test
+  void halfDoneTreeContinuesToItsEnd() throws IOException {
+    try (Database database = Database.open(DatabaseConfig.of(url));
+        SqlJobStore store = open(database)) {
+      assertThat(store.trees().counts(PARENT))
+          .isEqualTo(new JobTrees.Counts(2, 0, 1, 0, null, List.of()));
+
+      runChild(store, 12);
+
+      assertThat(store.find(PARENT).map(Job::status)).contains(JobStatus.SUCCEEDED);
+      assertThat(store.result(PARENT).orElseThrow().bytes().text()).isEqualTo("[11,12]");
+    }
+  }
+
+  /** A request with options of many kinds, since each of them is a part of its fingerprint. */
+  private static JobRequest order(int maxAttempts) {
+    JobOptions options =
+        JobOptions.builder()
+            .timeout(Duration.ofHours(1))
+            .maxAttempts(maxAttempts)
+            .labels(Map.of("team", "search"))
+            .priority(Priority.HIGH)
+            .backoff(new BackoffPolicy(Duration.ofSeconds(1), Duration.ofMinutes(1)))
+            .workers(Set.of(JobSamples.peer(6)))
+            .readers(List.of(new Client("ben", JobSamples.peer(7))))
+            .requirements(
+                new Requirements(
+                    List.of(new Requirement("zone", Comparison.EQUALS, "eu")), List.of()))
+            .build();
+    return new JobRequest(JobSamples.ECHO, JobSamples.content("order"), options, "ada", "order-7");
+  }
+
+  private static JobSpec spec(JobRequest request, JobId id) {
+    return new JobSpec(
+        id, request.type(), request.payload(), request.options(), null, request.client());
+  }
+
+  private static JobEvent.Submitted submitted(JobSpec job) {
+    return new JobEvent.Submitted(job.id(), JobSamples.START, job, StoredJobs.SELF);
+  }
+
+  private static Submission recall(SqlJobStore store, JobRequest request) {
+    return store.recall(request.key().orElseThrow(), id -> spec(request, id)).orElseThrow();
+  }
+
+  /** Plays the scheduler for the next child, which returns its payload. */
+  private static void runChild(SqlJobStore store, int number) throws IOException {
+    JobId child = JobSamples.job(number);
+    Content payload = store.payload(child).orElseThrow();
+    long lane = Lanes.of(store.find(child).orElseThrow().spec().withPayload(payload));
+    RecordingOwner owner = new RecordingOwner();
+    store.own(owner);
+    store.claim(StoredJobs.claimWithoutAwards(lane, 1));
+    var claimed = owner.await(SchedulerEvent.Claimed.class, _ -> true);
+    assertThat(store.isClaimed(child)).as("%s", claimed).isTrue();
+    store.appendAll(StoredJobs.success(number, payload), payload).join();
+    takeTurn(store.storage);
+  }
+
+  private static void takeTurn(JobStorage storage) throws IOException {
+    Parent.takeTurn(
+        new Parent.Context(
+            storage.self,
+            storage,
+            storage.tables,
+            storage.trees,
+            new NumberedChildren(),
+            PeerSettings.spool(),
+            storage.clock,
+            new HashMap<>()),
+        PARENT);
+  }
+
+  /** Stores a job whose worker has returned two children, of which the first has succeeded. */
+  private static void storeHalfDoneTree(SqlJobStore store) throws IOException {
+    Content list = Content.of(ListTypes.CHILDREN, CHILDREN.getBytes(UTF_8));
+    List<JobEvent> events = new ArrayList<>(StoredJobs.success(10, list));
+    Outcome delivery = ((JobEvent.Concluded) events.removeLast()).outcome();
+    events.add(
+        new JobEvent.FannedOut(
+            PARENT, JobSamples.START, delivery, requireNonNull(delivery.receipt()).envelope()));
+    store.admit(StoredJobs.submitted(10), null, null).join();
+    store.appendAll(events, list).join();
+    takeTurn(store.storage);
+    runChild(store, 11);
+  }
+
+  private static final class NumberedChildren implements ChildPolicy {
+    @Override
+    public Optional<String> refusal(Job parent, Child child) {
+      return Optional.empty();
+    }
+
+    @Override
+    public JobEvent.Submitted entry(JobSpec parent, Child child) {
+      JobId id = JobSamples.job(Integer.parseInt(child.payload().bytes().text()));
+      return submitted(
+          new JobSpec(
+              id, child.type(), child.payload(), parent.options(), parent.id(), parent.client()));
+    }
+
+    @Override
+    public WorkCatalog catalog() {
+      return new HandlerCatalog(List.of());
+    }
+
+    @Override
+    public long maxTreeBytes() {
+      return 1 << 20;
+    }
+
+    @Override
+    public void stored(List<JobEvent.Submitted> children) {}
+
+    @Override
+    public void ended(List<JobEvent> history, @Nullable Outcome signed) {}
   }
 
   private static JobEvent.Awarded award(int number) {
@@ -82,13 +253,19 @@ class ReleasedStoreTest {
   }
 
   /** Fills the store with this URL, so that a new release can add a dump of its own. */
-  public static void main(String... url) {
+  public static void main(String... url) throws IOException {
     try (Database database = Database.open(DatabaseConfig.of(url[0]));
         SqlJobStore store = open(database)) {
       store.admit(StoredJobs.submitted(1), null, null).join();
       for (JobEvent event : StoredJobs.success(1, RESULT)) {
         store.append(event, event instanceof JobEvent.Concluded ? RESULT : null).join();
       }
+      JobRequest order = order(3);
+      store
+          .admit(submitted(spec(order, JobSamples.job(6))), order.key().orElseThrow(), null)
+          .join();
+      store.appendAll(StoredJobs.success(6, RESULT), RESULT).join();
+      storeHalfDoneTree(store);
       storageOf(store).queues().setReward(JobSamples.ECHO, 7);
       store.admit(StoredJobs.submitted(5), null, award(5)).join();
       store.appendAll(StoredJobs.rewarded(5, RESULT, 7), RESULT).join();
