@@ -6,7 +6,7 @@
  * what came in, {@code SendGate} holds the writer back, told by {@code FrameWatch} what has left.
  * {@code ServedProtocol} and {@code OpenedProtocol} are the two ends of a negotiation; {@code
  * Gossiping} is publish and subscribe; {@code AddressBook} remembers addresses of other peers;
- * {@code Upkeep} redials the bootstrap peers.
+ * {@code Reconnector} redials the bootstrap peers.
  */
 @NullMarked
 package io.grapevine.jvmlibp2p;
