@@ -199,7 +199,7 @@ final class RequestModule extends SimpleModule {
           .limit(ValidationErrors.MAX_COUNT)
           .forEach(name -> in.add("is not a member; those are " + enumerate(members, "and"), name));
       validator.validate(request).stream()
-          .sorted(Comparator.comparing(it -> members.indexOf(it.getPropertyPath().toString())))
+          .sorted(Comparator.comparingInt(it -> members.indexOf(it.getPropertyPath().toString())))
           .forEach(it -> in.add(it.getMessage(), it.getPropertyPath()));
       if (!in.hasEnoughErrors()) {
         request.check(in);
