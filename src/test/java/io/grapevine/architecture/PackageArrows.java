@@ -147,14 +147,14 @@ class PackageArrows {
           "com.fasterxml.jackson.annotation");
 
   @ArchTest
-  static final ArchRule coordinationHasJsonOnlyForHistoriesAndChildren =
+  static final ArchRule coordinationHasJsonOnlyForHistoriesChildrenAndFingerprints =
       noClasses()
           .that()
           .resideInAPackage(named("coordination"))
           .and()
           .resideOutsideOfPackage(named("coordination.store"))
           .and()
-          .haveNameNotMatching(".*[.](ChildList|JoinedResults)([$].*)?")
+          .haveNameNotMatching(".*[.](ChildList|JobRequest|JoinedResults)([$].*)?")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("..jackson..");

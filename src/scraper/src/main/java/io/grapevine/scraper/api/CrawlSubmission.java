@@ -4,7 +4,9 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.job.Content;
+import io.grapevine.limits.HeapBudget;
 import io.grapevine.rest.binding.JsonBody;
+import io.grapevine.rest.binding.RawJson;
 import io.grapevine.rest.binding.RequestRecord;
 import io.grapevine.scraper.worker.CrawlPlan;
 import io.grapevine.scraper.worker.CrawlScope;
@@ -16,13 +18,11 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.hibernate.validator.constraints.Range;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The start pages and the limits of a crawl.
@@ -38,11 +38,14 @@ record CrawlSubmission(
     @Range(min = 1, max = CrawlPlan.MAX_PAGES, message = IN_RANGE) @Nullable Integer maxPages,
     @Nullable CrawlScope scope,
     @Nullable Boolean sitemap,
-    @Nullable Map<String, JsonNode> page)
+    @Nullable RawJson page)
     implements RequestRecord {
   static final int MAX_URLS = 10_000;
   private static final int MAX_URL_LENGTH = 2_048;
   private static final int PAGES_DEFAULT = 10_000;
+
+  /** The heap that a tree of JSON can take, as a multiple of the length of its text. */
+  private static final long TREE_COPIES = 50;
 
   /** Each page has the settings in its payload, in memory. */
   private static final int MAX_SETTINGS_LENGTH = 64 << 20;
@@ -57,9 +60,17 @@ record CrawlSubmission(
         errors.add("must be an absolute http or https URL without a user name", "urls", i);
       }
     }
-    if (page != null && page.containsKey("url")) {
-      errors.add("is set for each page; use urls", "page", "url");
+    String objection = JsonBody.objection(settings());
+    if (objection != null) {
+      throw errors.malformed("The value of page " + objection);
     }
+    if (!settings().startsWith("{")) {
+      errors.add("must be an object", "page");
+    }
+  }
+
+  private String settings() {
+    return page == null || page.equals(RawJson.NULL) ? "{}" : page.text();
   }
 
   /**
@@ -68,10 +79,17 @@ record CrawlSubmission(
    * @throws ProblemException if the members do not fit together
    */
   Content toPayload() {
+    try (var _ = HeapBudget.PARSING.reserve(TREE_COPIES * settings().length())) {
+      return toPayload(JsonBody.VALUES.readTree(settings()));
+    }
+  }
+
+  private Content toPayload(JsonNode members) {
     List<PayloadError> errors = new ArrayList<>();
     CrawlScope reach = requireNonNullElse(scope, CrawlScope.HOST);
-    ObjectNode members =
-        JsonBody.VALUES.createObjectNode().setAll(requireNonNullElse(page, Map.of()));
+    if (members.has("url")) {
+      errors.add(new PayloadError("/page/url", "is set for each page; use urls"));
+    }
     for (String header : members.path("headers").propertyNames()) {
       if (reach != CrawlScope.HOST
           && !WebScrapeHandler.HEADERS_FOR_ALL_SITES.contains(header.toLowerCase(Locale.ROOT))) {

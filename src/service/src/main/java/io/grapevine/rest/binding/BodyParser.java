@@ -1,7 +1,6 @@
 package io.grapevine.rest.binding;
 
 import io.grapevine.coordination.PayloadError;
-import io.grapevine.job.data.JsonText;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ValidationErrors;
@@ -46,9 +45,7 @@ final class BodyParser extends JsonParserDelegate implements RequestRecord.Error
           ProblemType.CONTENT_TOO_LARGE, "The body has too many values. Send it in several parts.");
     }
     JsonToken token = super.nextToken();
-    if (streamReadContext().getNestingDepth() > JsonText.MAX_DEPTH) {
-      throw JsonBody.malformed("The body is nested too deeply", currentTokenLocation());
-    }
+
     if (token == JsonToken.START_OBJECT) {
       names.remove(streamReadContext().getNestingDepth());
     } else if (token == JsonToken.PROPERTY_NAME
