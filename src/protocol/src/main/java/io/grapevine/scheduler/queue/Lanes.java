@@ -6,6 +6,7 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.data.Digest;
 import java.nio.ByteBuffer;
 import java.util.Set;
+import java.util.StringJoiner;
 
 /**
  * Numbers the lanes of the store. A lane holds the due jobs that wait behind each other: they have
@@ -27,9 +28,19 @@ public final class Lanes {
   /** The lane in which a job begins to wait. It is even, and never negative. */
   public static long of(JobSpec job) {
     KindQueue queue = KindQueue.of(job, Set.of());
-    String alike = job.options().priority() + " " + queue;
+    // Lanes are stored, so the text must not depend on how Java prints a record.
+    StringJoiner alike = new StringJoiner("\n");
+    alike
+        .add(job.options().priority().name() + " " + job.type().name() + " " + queue.kibibytes())
+        .add(job.client());
+    queue.workers().forEach(worker -> alike.add(worker.toString()));
+    queue
+        .kind()
+        .requirements()
+        .forEach(it -> alike.add(it.comparison().name()).add(it.attribute()).add(it.value()));
     boolean isForAny = queue.kind().requirements().isEmpty() && queue.workers().isEmpty();
-    return ((hash(isForAny + " " + job.client()) & ~WITHIN_GROUP) | (hash(alike) & WITHIN_GROUP))
+    return ((hash(isForAny + " " + job.client()) & ~WITHIN_GROUP)
+            | (hash(alike.toString()) & WITHIN_GROUP))
         & (Long.MAX_VALUE - 1);
   }
 
