@@ -1,12 +1,14 @@
 package io.grapevine.rest.binding;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.grapevine.job.Delivery;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.DurationText;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.problem.ValidationErrors;
 import jakarta.validation.Validator;
+import jakarta.validation.constraints.Min;
 import java.lang.reflect.RecordComponent;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -18,11 +20,13 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.hibernate.validator.constraints.Range;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.BeanProperty;
 import tools.jackson.databind.DeserializationConfig;
 import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.JavaType;
@@ -52,11 +56,7 @@ final class RequestModule extends SimpleModule {
     this.validator = validator;
     addDeserializer(
         Boolean.class, new Scalar<>("must be true or false", JsonParser::getBooleanValue));
-    addDeserializer(
-        Integer.class,
-        new Scalar<>(
-            "must be a whole number up to " + Integer.MAX_VALUE,
-            in -> in.getDecimalValue().intValueExact()));
+    addDeserializer(Integer.class, new WholeNumber("up to " + Integer.MAX_VALUE));
     addDeserializer(String.class, text("must be a string", it -> it));
     addDeserializer(
         Duration.class,
@@ -96,7 +96,7 @@ final class RequestModule extends SimpleModule {
   }
 
   /** Reads one token with a function, which refuses it by throwing or by returning null. */
-  private static final class Scalar<T> extends ValueDeserializer<T> {
+  private static class Scalar<T> extends ValueDeserializer<T> {
     private final String expected;
     private final Function<JsonParser, @Nullable T> reader;
 
@@ -123,6 +123,24 @@ final class RequestModule extends SimpleModule {
         in.add(expected);
       }
       return value;
+    }
+  }
+
+  /** Names the range of its member, so that the client's next try is not refused for that. */
+  private static final class WholeNumber extends Scalar<Integer> {
+    WholeNumber(String range) {
+      super("must be a whole number " + range, in -> in.getDecimalValue().intValueExact());
+    }
+
+    @Override
+    public WholeNumber createContextual(
+        DeserializationContext context, @Nullable BeanProperty member) {
+      if (member != null && member.getAnnotation(Range.class) instanceof Range range) {
+        return new WholeNumber("from " + range.min() + " to " + range.max());
+      }
+      return member != null && member.getAnnotation(Min.class) instanceof Min min
+          ? new WholeNumber("from " + min.value() + " to " + Integer.MAX_VALUE)
+          : this;
     }
   }
 
@@ -242,8 +260,11 @@ final class RequestModule extends SimpleModule {
         ValueDeserializer<?> usual) {
       Object[] constants = type.getRawClass().getEnumConstants();
       List<String> names = Stream.of(constants).map(Object::toString).toList();
+      // LIVE is read only so that a shown job can be sent back. It does not make a job live.
+      List<String> offered =
+          Stream.of(constants).filter(it -> it != Delivery.LIVE).map(Object::toString).toList();
       return text(
-          "must be " + enumerate(names, "or"),
+          "must be " + enumerate(offered, "or"),
           name -> names.contains(name) ? constants[names.indexOf(name)] : null);
     }
   }

@@ -145,6 +145,20 @@ class SubmitJobTest extends RestTest {
     assertThat(service.requests()).isEmpty();
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "maxAttempts, must be a whole number from 1 to 2147483647",
+    "concurrencyLimit, must be a whole number from 1 to 1000",
+    "delivery, must be AT_LEAST_ONCE or AT_MOST_ONCE"
+  })
+  void errorForAWrongTypeSuggestsOnlyValuesThatWork(String option, String detail) throws Exception {
+    JsonNode problem =
+        JSON.readTree(
+            submit("{\"type\":\"echo\",\"payload\":1,\"%s\":\"2\"}".formatted(option)).body());
+
+    assertThat(problem.at("/errors/0/detail").asString()).isEqualTo(detail);
+  }
+
   @Test
   void nullAndEmptyListsMeanLeftOut() throws Exception {
     HttpResponse<String> response =
