@@ -114,6 +114,7 @@ nav:
       - troubleshooting.md
   - Develop:
       - develop/path-of-a-job.md
+      - develop/extending.md
       - develop/children.md
       - develop/tests.md
       - develop/simulations.md
