@@ -1,6 +1,8 @@
 /** A client of Grapevine's REST API. It needs only `fetch`. */
 
 import { decode, encode, mayBeRounded, type Raw } from './content.js';
+// `npm run build` generates this module from the OpenAPI contract.
+import type { components } from './contract.js';
 
 const RETRY_MILLIS = 60_000;
 const TEMPORARY = [429, 502, 503, 504];
@@ -8,24 +10,7 @@ const BULK_JOBS = 500;
 const BULK_LENGTH = 4 << 20;
 
 /** The options of a job, as in the REST API. Durations are texts such as `30s` or `PT30S`. */
-export interface JobOptions {
-  timeout?: string;
-  attemptTimeout?: string;
-  maxAttempts?: number;
-  backoff?: { initial: string; max?: string };
-  delivery?: 'AT_LEAST_ONCE' | 'AT_MOST_ONCE';
-  priority?: 'HIGH' | 'NORMAL' | 'LOW';
-  delay?: string;
-  runAt?: string;
-  after?: string[];
-  afterAny?: string[];
-  uniqueKey?: string;
-  concurrencyKey?: string;
-  concurrencyLimit?: number;
-  labels?: Record<string, string>;
-  requirements?: object;
-  callback?: string;
-}
+export type JobOptions = Omit<components['schemas']['JobSubmission'], 'type' | 'payload' | 'payloadFrom'>;
 
 export interface SubmitOptions extends JobOptions {
   /** The same key gives the same job, also after a restart of your program. */
@@ -286,9 +271,9 @@ function submission(body: string | Raw, key: string = crypto.randomUUID()): Requ
   return { method: 'POST', body: content, headers: { 'Content-Type': type, 'Idempotency-Key': key } };
 }
 
-function query({ labels = {}, ...options }: JobOptions): URLSearchParams {
-  const parameters = new URLSearchParams(Object.entries(labels).map(label => ['label', label.join('=')]));
-  for (const [name, values] of Object.entries(options)) {
+function query({ labels, workers, readers, ...options }: JobOptions): URLSearchParams {
+  const parameters = new URLSearchParams(Object.entries(labels ?? {}).map(label => ['label', label.join('=')]));
+  for (const [name, values] of Object.entries({ ...options, worker: workers, reader: readers })) {
     for (const value of [values ?? []].flat()) {
       parameters.append(name, typeof value === 'object' ? JSON.stringify(value) : String(value));
     }

@@ -80,6 +80,16 @@ test('options reach the peer with both kinds of payload', async () => {
   }
 });
 
+test('the choice of workers and readers reaches the peer with both kinds of payload', async () => {
+  const { peerId } = await (await client.request('network')).json();
+  const options = { workers: [peerId], preferredWorker: peerId, readers: ['alice'], policy: 'FAIR' };
+  for (const payload of ['json', Buffer.from('raw')]) {
+    const job = await client.submit('reverse', payload, { ...options, labels: null });
+    const { workers, preferredWorker, readers, policy } = await job.state();
+    assert.deepEqual({ workers, preferredWorker, readers, policy }, options);
+  }
+});
+
 test('submitMany keeps the order of mixed payloads', async () => {
   const jobs = await client.submitMany('reverse', [12, Buffer.from('ab'), 34, 56]);
   assert.deepEqual(await Promise.all(jobs.map(async job => (await job.download()).text())), ['21', 'ba', '43', '65']);

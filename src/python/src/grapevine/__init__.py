@@ -9,7 +9,7 @@ from grapevine._async_client import AsyncClient, AsyncJob
 from grapevine._children import Child, fan_out
 from grapevine._client import Client, Job
 from grapevine._errors import BadInput, GrapevineError, JobFailed
-from grapevine._options import Options
+from grapevine._option_types import Options
 from grapevine._running import around_job, job
 from grapevine._tasks import Task, task
 

@@ -2,9 +2,9 @@
 
 import json
 import re
-from collections.abc import Mapping, Sequence
-from datetime import datetime, timedelta
-from typing import Any, Literal, Protocol, TypedDict, runtime_checkable
+from collections.abc import Mapping
+from datetime import timedelta
+from typing import Any, Protocol, runtime_checkable
 
 from grapevine._content import to_json
 
@@ -27,31 +27,6 @@ class Declared(Protocol):
 def resolve(type: str | Declared, options: dict[str, Any]) -> tuple[str, dict[str, Any]]:
     """Returns the name of a type, and the options together with those that its task declares."""
     return (type, options) if isinstance(type, str) else (type.name, {**type._options, **options})
-
-
-class Options(TypedDict, total=False):
-    """The options of the REST API in snake case. A duration is a `timedelta`, or a text such as "30s"."""
-
-    timeout: str | timedelta
-    attempt_timeout: str | timedelta
-    max_attempts: int
-    backoff: Mapping[str, str | timedelta]
-    delivery: Literal["AT_LEAST_ONCE", "AT_MOST_ONCE"]
-    priority: Literal["HIGH", "NORMAL", "LOW"]
-    delay: str | timedelta
-    run_at: str | datetime
-    after: Sequence[str | Submitted]
-    after_any: Sequence[str | Submitted]
-    unique_key: str
-    concurrency_key: str
-    concurrency_limit: int
-    labels: Mapping[str, str]
-    requirements: Mapping[str, Any]
-    policy: str
-    workers: Sequence[str]
-    preferred_worker: str
-    readers: Sequence[str]
-    callback: str
 
 
 def as_members(options: Mapping[str, Any]) -> dict[str, Any]:

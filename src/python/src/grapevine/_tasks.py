@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, Generic, ParamSpec, Protocol, TypeVar, ov
 from grapevine._async_client import AsyncClient, AsyncJob
 from grapevine._children import Child
 from grapevine._client import Client, Job, complete
-from grapevine._options import Options
+from grapevine._option_types import Options
 from grapevine._signature import Signature
 
 if TYPE_CHECKING:
