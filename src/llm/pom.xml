@@ -27,12 +27,4 @@
     <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-peer</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-service</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
-
-  <build>
-    <resources>
-      <resource><directory>src/main/resources</directory></resource>
-      <!-- The web UI modules and schemas of a feature are beside its classes. -->
-      <resource><directory>src/main/java</directory><excludes><exclude>**/*.java</exclude></excludes></resource>
-    </resources>
-  </build>
 </project>

@@ -40,11 +40,6 @@
   </dependencies>
 
   <build>
-    <resources>
-      <resource><directory>src/main/resources</directory></resource>
-      <!-- The page modules and schemas of a feature are beside its classes. -->
-      <resource><directory>src/main/java</directory><excludes><exclude>**/*.java</exclude></excludes></resource>
-    </resources>
     <plugins>
       <plugin>
         <groupId>io.github.ascopes</groupId><artifactId>protobuf-maven-plugin</artifactId>

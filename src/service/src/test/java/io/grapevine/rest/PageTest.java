@@ -64,6 +64,13 @@ class PageTest extends RestTest {
   }
 
   @Test
+  void modulesOfFeaturesAreResources() throws IOException {
+    assertThat(Sources.matching("[^/]+/src/main/.*/static/.*"))
+        .isNotEmpty()
+        .allSatisfy(file -> assertThat(file.toUri().getPath()).contains("/src/main/resources/"));
+  }
+
+  @Test
   void filesNameNoOtherHostAndNoPathFromTheRoot() throws IOException {
     // The web UI modules of the features are in their own Maven modules.
     for (Path file : Sources.matching("[^/]+/src/main/.*/static/.*")) {
