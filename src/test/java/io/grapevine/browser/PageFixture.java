@@ -222,6 +222,16 @@ public abstract class PageFixture {
     }
   }
 
+  /** Sends an object in JavaScript's notation from the open page, and gives the answer's id. */
+  static String callApi(String method, String path, String object) {
+    return browser.script(
+        """
+        return fetch('api/v1/%s', {method: '%s', headers: {'Content-Type': 'application/json'}, body: JSON.stringify(%s)})
+          .then(answer => answer.json()).then(body => body.id ?? '')
+        """
+            .formatted(path, method, object));
+  }
+
   static void restart(String name) {
     peer(name).close();
     start(name, 0, "requester,worker");

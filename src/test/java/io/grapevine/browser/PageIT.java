@@ -314,16 +314,6 @@ class PageIT extends PageFixture {
     assertThat(browser.textOf("nav")).contains("Queues").doesNotContain("Models");
   }
 
-  /** Sends an object in JavaScript's notation from the open page, and gives the answer's id. */
-  private static String callApi(String method, String path, String object) {
-    return browser.script(
-        """
-        return fetch('api/v1/%s', {method: '%s', headers: {'Content-Type': 'application/json'}, body: JSON.stringify(%s)})
-          .then(answer => answer.json()).then(body => body.id ?? '')
-        """
-            .formatted(path, method, object));
-  }
-
   @Test
   void cancelledJobIsShownAsCancelled() {
     gate = new CountDownLatch(1);

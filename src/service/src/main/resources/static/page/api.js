@@ -80,6 +80,9 @@ export async function call(method, path, options) {
   return body;
 }
 
+/** The OpenAPI contract of this peer, which lies outside the root of the other calls. */
+export const getContract = () => get('../../v3/api-docs');
+
 export async function getText(path, signal) {
   return (await getBlob(path, {}, signal)).text();
 }

@@ -3,7 +3,7 @@
 import { call, send } from './api.js';
 import { aboutKind } from './features.js';
 import { exactly } from './format.js';
-import { optionsQuery } from './request.js';
+import { optionsOf, optionsQuery } from './request.js';
 
 /** The lines of the items that failed, or of the others. Stops reading when it has enough: a batch may have gigabytes. */
 export async function readItems(id, { failed, most = Infinity, signal }) {
@@ -34,5 +34,5 @@ export async function retry(batch) {
   const payload = await send('GET', path + '/payload', { headers: { Accept: '*/*' } });
   const inputs = (await payload.text()).split('\n').filter(Boolean);
   const failed = (await readItems(batch.id, { failed: true })).sort((one, other) => one.item - other.item);
-  return ofKind(batch, { inputs, mediaType: payload.headers.get('Content-Type'), failed, options: optionsQuery(batch) });
+  return ofKind(batch, { inputs, mediaType: payload.headers.get('Content-Type'), failed, options: optionsQuery(await optionsOf(batch)) });
 }

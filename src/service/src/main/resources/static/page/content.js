@@ -21,7 +21,7 @@ const SUFFIXES = new Map(Object.entries({
   'text/markdown': '.md', 'text/csv': '.csv', 'image/png': '.png', 'image/jpeg': '.jpg', 'application/pdf': '.pdf',
 }));
 
-const essence = mediaType => (mediaType ?? '').split(';')[0].trim().toLowerCase();
+export const essence = mediaType => (mediaType ?? '').split(';')[0].trim().toLowerCase();
 
 export const suffix = mediaType => SUFFIXES.get(essence(mediaType)) ?? '';
 

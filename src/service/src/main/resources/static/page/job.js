@@ -80,7 +80,7 @@ export async function show({ element, id, signal, may }) {
     const stored = await readStored(id, 'payload', signal);
     payload = stored.json;
     draw();
-    return [await preview(stored, signal), payload && curlButton(() => requestBody(job.type, payload, optionsOf(job)))];
+    return [await preview(stored, signal), payload && curlButton(async () => requestBody(job.type, payload, await optionsOf(job)))];
   }
 
   /** The job names the media type also if the download does not, as for an unknown charset. */

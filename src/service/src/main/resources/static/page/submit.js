@@ -1,16 +1,22 @@
 // A new job: the payload by a form, as JSON or as a file, and the options that few jobs need.
 
-import { call, get, uniqueKey } from './api.js';
-import { readStored } from './content.js';
+import { call, get, getBlob, uniqueKey } from './api.js';
+import { essence, readStored } from './content.js';
 import { h, render } from './dom.js';
 import { aboutType } from './features.js';
-import { exactly, hash, indentedJson, milliseconds } from './format.js';
+import { bytes, exactly, hash, indentedJson, milliseconds } from './format.js';
 import { liveOutput } from './live-output.js';
 import { network } from './network.js';
 import { heading, problem } from './parts.js';
 import { curlButton, optionsOf, optionsQuery, requestBody } from './request.js';
 import { link, replace } from './router.js';
 import { checkedJson, form, hasForm, skeleton } from './schema-form.js';
+
+/** The media type of a payload that another job has yet to deliver. */
+const PENDING = 'application/vnd.grapevine.pending';
+
+/** The media types of payloads that a single job cannot be submitted with, such as the items of a batch. */
+const INTERNAL = /^application\/(x-ndjson|vnd\.grapevine\.)/;
 
 export async function show({ element, parameters, signal, may }) {
   if (!may('submit')) {
@@ -23,8 +29,9 @@ export async function show({ element, parameters, signal, may }) {
   const name = earlier?.type || parameters.type || (names.includes('echo') ? 'echo' : names[0]) || 'echo';
   const type = network.types.find(one => one.name === name);
   const { example = usual => usual, livePayload } = aboutType(name);
-  const isFile = earlier?.size ? !earlier.payload : Boolean(type?.payloadSchema?.contentMediaType);
-  const payload = isFile ? fileField(name) : editor(type?.payloadSchema, example(type?.example), earlier?.payload);
+  const isFile = earlier ? Boolean(earlier.file) : Boolean(type?.payloadSchema?.contentMediaType);
+  const payload = isFile ? fileField(name, earlier?.file)
+    : earlier?.options.payloadFrom ? pendingField() : editor(type?.payloadSchema, example(type?.example), earlier?.payload);
   const options = optionFields(earlier?.options ?? {});
   const output = liveOutput(signal);
   const failure = h('div');
@@ -45,11 +52,16 @@ export async function show({ element, parameters, signal, may }) {
       if (event.submitter === live) {
         await output.run(liveBody);
       } else {
-        const [path, content] = isFile ? payload.request(options.read()) : ['jobs', body()];
+        const [path, content, mediaType] = isFile ? await payload.request(options.read()) : ['jobs', body(), 'application/json'];
         const identity = isFile ? [path, content.name, content.size, content.lastModified].join() : content;
-        const headers = { 'Idempotency-Key': key + hash(identity), ...(isFile && { 'Content-Type': content.type || 'application/octet-stream' }) };
+        const headers = { 'Idempotency-Key': key + hash(identity), 'Content-Type': mediaType };
         const job = await call('POST', path, { body: content, headers });
-        location.hash = link('jobs/' + job.id);
+        if (job.duplicate && job.uniqueKey) {
+          render(failure, h('p', { class: 'note warn', role: 'alert' }, 'No job was created, because ',
+            h('a', { href: link('jobs/' + job.id) }, 'a waiting job'), ' has this unique key. Cancel that job, or remove the key under Options.'));
+        } else {
+          location.hash = link('jobs/' + job.id);
+        }
       }
     } catch (wrong) {
       render(failure, complaint(wrong, payload));
@@ -74,24 +86,43 @@ export async function show({ element, parameters, signal, may }) {
       output.element));
 }
 
-/** A job that is to run again with changes. It has no payload here if that is a file, or too large to edit. */
+/** A job that is to run again with changes. It has a "file" in place of a "payload" if that is not JSON, or too large to edit. */
 async function earlierJob(id, signal) {
   const path = 'jobs/' + encodeURIComponent(id);
-  const [job, { json: payload, size }] = await Promise.all([get(path, {}, signal), readStored(id, 'payload', signal)]);
+  const [job, stored] = await Promise.all([get(path, {}, signal), readStored(id, 'payload', signal)]);
   if (job.requirements) {
     // The peer derives such requirements anew from the payload, which the user may change.
     job.requirements.hard = job.requirements.hard.filter(one => !aboutType(job.type).isDerived?.(one));
   }
-  return { type: job.type, payload, size, options: optionsOf(job) };
+  const options = await optionsOf(job);
+  if (essence(stored.mediaType) === PENDING) {
+    return { type: job.type, options: { ...options, payloadFrom: job.payloadFrom } };
+  }
+  const isEditable = stored.json && essence(stored.mediaType) === 'application/json';
+  return { type: job.type, options, ...(isEditable ? { payload: stored.json } : { file: stored }) };
 }
 
-/** The field for a raw payload. "request" gives the path and the body of the call that submits it. */
-function fileField(type) {
-  const input = h('input', { id: 'file', type: 'file', required: true });
-  const query = options => optionsQuery(options, 'delivery', 'policy', 'concurrencyKey', 'concurrencyLimit');
+/** The field for a raw payload. "request" gives the path, the body and the media type of the call that submits it. */
+function fileField(type, earlier) {
+  const isKept = Boolean(earlier) && !INTERNAL.test(earlier.mediaType);
+  const input = h('input', { id: 'file', type: 'file', required: !isKept });
   return {
-    element: h('div', { class: 'field' }, h('label', { for: 'file' }, 'File'), input),
-    request: options => [`queues/${encodeURIComponent(type)}/jobs?${query(options)}`, input.files[0]],
+    element: h('div', { class: 'field' }, h('label', { for: 'file' }, 'File'), input, isKept && h('span', { class: 'hint' },
+      `The copy keeps its input (${bytes(earlier.size)}, ${essence(earlier.mediaType)}) unless you choose a file.`)),
+    async request(options) {
+      const path = `queues/${encodeURIComponent(type)}/jobs?${optionsQuery(options)}`;
+      const [file] = input.files;
+      // The type of a blob is in lower case, which would break the boundary of a multipart form.
+      return file ? [path, file, file.type || 'application/octet-stream'] : [path, await getBlob(earlier.path), earlier.mediaType];
+    },
+    mark: () => false,
+  };
+}
+
+function pendingField() {
+  return {
+    element: h('p', { class: 'hint' }, 'The input will be the result of the job that payloadFrom names.'),
+    text: () => undefined,
     mark: () => false,
   };
 }
@@ -174,17 +205,23 @@ function optionFields(given) {
       h('input', { id: 'labels' }), Object.entries(given.labels ?? {}).map(pair => pair.join('=')).join(', '), parseLabels),
     workers: field('Machine', '', select('worker', [['', 'any free machine'], ...network.workerChoices(given.workers?.[0])]),
       given.workers?.[0], id => [id]),
-    priority: field('Priority', '', select('priority', [['', 'normal'], ['HIGH', 'high'], ['LOW', 'low']]), given.priority),
+    priority: field('Priority', '', select('priority', [['NORMAL', 'normal'], ['HIGH', 'high'], ['LOW', 'low']]), given.priority ?? 'NORMAL'),
     delivery: field('If a worker is lost', '',
-      select('delivery', [['', 'run the job elsewhere'], ['AT_MOST_ONCE', 'fail, never run it twice']]), given.delivery),
+      select('delivery', [['AT_LEAST_ONCE', 'run the job elsewhere'], ['AT_MOST_ONCE', 'fail, never run it twice']]),
+      given.delivery ?? 'AT_LEAST_ONCE'),
     requirements: field('Requirements', 'On the machine, as JSON.', h('textarea', { id: 'requirements', class: 'json', spellcheck: 'false' }),
       JSON.stringify(given.requirements), JSON.parse),
   };
+  const givenWhere = test => Object.fromEntries(Object.entries(given).filter(([name]) => test(name)));
+  const others = givenWhere(name => !fields[name]);
+  const hasOthers = Object.keys(others).length > 0;
+  const further = field('Further options', 'Any other options of the API, such as callback, as a JSON object.',
+    h('textarea', { id: 'further', class: 'json', rows: 5, spellcheck: 'false' }), hasOthers ? JSON.stringify(others, null, 2) : '', JSON.parse);
   const changes = () => Object.entries(fields).filter(([, one]) => one.isChanged()).map(([name, one]) => [name, one.read()]);
   return {
-    element: h('details', { open: Boolean(given.requirements?.hard.length || given.workers) },
-      h('summary', null, 'Options'), h('div', { class: 'grid' }, Object.values(fields).map(one => one.element))),
-    read: () => ({ ...given, ...Object.fromEntries(changes()) }),
+    element: h('details', { open: Boolean(given.requirements?.hard.length || given.workers || hasOthers) },
+      h('summary', null, 'Options'), h('div', { class: 'grid' }, [...Object.values(fields), further].map(one => one.element))),
+    read: () => ({ ...givenWhere(name => fields[name]), ...further.read(), ...Object.fromEntries(changes()) }),
   };
 }
 

@@ -25,5 +25,7 @@ function retry(crawl, { inputs, mediaType, failed, options }) {
   const pages = crawl.status === 'SUCCEEDED'
     ? { urls: failed.map(({ url }) => url), depth: 0 }
     : { urls: inputs.map(input => JSON.parse(input).url), depth: Number(depth), maxPages: Number(maxPages), scope };
+  // A crawl accepts no delivery and no policy, and its predecessors may have been deleted since.
+  ['delivery', 'policy', 'after', 'afterAny'].forEach(name => options.delete(name));
   return call('POST', `crawls?${options}`, { body: JSON.stringify({ ...pages, page: { ...JSON.parse(inputs[0]), url: undefined } }) });
 }
