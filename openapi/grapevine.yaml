@@ -3235,6 +3235,15 @@ components:
           type: string
           format: date-time
           description: Of DEFERRED, when the job is due again.
+        choice:
+          type: string
+          description: >-
+            Of an award, why this worker was chosen among the eligible ones. PREFERRED: it is the job's preferredWorker.
+            ONLY_AVAILABLE: no other was known to have room. SOONEST: its result was expected first, where a missed soft
+            requirement counts like being slower. LEAST_LOADED: several were equally soon, and none of them was less
+            loaded. LEAST_WORK: it had done the least work, under the policy FAIR. SHORTEST_QUEUE: it was busy, but was
+            expected to finish first among those that could hold the job.
+          x-extensible-enum: [PREFERRED, ONLY_AVAILABLE, SOONEST, LEAST_LOADED, LEAST_WORK, SHORTEST_QUEUE]
         reusedSlot:
           type: boolean
           description: Whether an earlier attempt has run in the slot since the bid that won it.

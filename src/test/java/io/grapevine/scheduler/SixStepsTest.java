@@ -23,6 +23,7 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
+import io.grapevine.job.selection.ChoiceReason;
 import io.grapevine.rest.model.JobEventView;
 import io.grapevine.rest.model.JobEventView.EventKind;
 import io.grapevine.rest.model.JobTimeline;
@@ -73,6 +74,7 @@ class SixStepsTest {
         .containsEntry("end", AttemptEnd.WORK_FAILED);
     assertThat(first(1, OFFER_ANNOUNCED)).containsEntry("earlier", false);
     assertThat(first(1, AWARDED)).containsEntry("reusedSlot", false);
+    assertThat(first(1, AWARDED)).containsEntry("choice", ChoiceReason.ONLY_AVAILABLE);
   }
 
   @Test

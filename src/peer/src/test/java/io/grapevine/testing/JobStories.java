@@ -68,7 +68,8 @@ public final class JobStories {
         JobSamples.TOKEN,
         JobSamples.SLOT_ORIGIN,
         bids(worker),
-        false);
+        false,
+        null);
   }
 
   public static void failOver(FakeCoordinationService service, Job job) {

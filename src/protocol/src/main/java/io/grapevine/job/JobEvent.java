@@ -1,6 +1,7 @@
 package io.grapevine.job;
 
 import io.grapevine.job.data.Bytes;
+import io.grapevine.job.selection.ChoiceReason;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.job.selection.ScoredBid;
 import io.grapevine.job.selection.SlotOrigin;
@@ -90,6 +91,7 @@ public sealed interface JobEvent {
    * @param slot the offer and the bid that won the slot
    * @param bids the workers that were considered, this one first; at most {@value Job#MAX_BIDS}
    * @param held whether the job is short, and may wait at the worker for that slot
+   * @param reason why this worker was chosen; absent if an older version stored the event
    */
   record Awarded(
       JobId job,
@@ -100,7 +102,8 @@ public sealed interface JobEvent {
       AwardToken token,
       SlotOrigin slot,
       List<ScoredBid> bids,
-      boolean held)
+      boolean held,
+      @Nullable ChoiceReason reason)
       implements JobEvent {
     public Awarded {
       bids = List.copyOf(bids);

@@ -25,6 +25,7 @@ import io.grapevine.job.selection.SlotOrigin;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
 import io.grapevine.limits.Comparables;
+import io.grapevine.scheduler.Matching.Choice;
 import io.grapevine.scheduler.queue.FairQueue;
 import io.grapevine.scheduler.queue.JobQueue;
 import io.grapevine.scheduler.queue.KindQueue;
@@ -461,23 +462,24 @@ final class Dispatcher {
 
   /** Gives credit to a job or a lane. Returns false if it has to wait. */
   private boolean start(JobId id, WaitingJob job, boolean mayBeHeld, Instant now) {
-    KnownWorker worker =
+    Choice choice =
         job instanceof Lane lane && !backlog.mayClaim(lane)
             ? null
             : choose(id, job, mayBeHeld, now).orElse(null);
-    if (worker != null && job instanceof Lane lane) {
-      grantTo(lane, worker, now);
-    } else if (worker != null) {
-      awarder.accept(id, grant(job, worker, 1, now).getFirst());
+    if (choice != null && job instanceof Lane lane) {
+      grantTo(lane, choice, now);
+    } else if (choice != null) {
+      awarder.accept(id, grant(job, choice, 1, now).getFirst());
     }
-    return worker != null;
+    return choice != null;
   }
 
   /**
    * Free slots are matched one by one. Credit beyond them is divided evenly among lanes and
    * workers.
    */
-  private void grantTo(Lane lane, KnownWorker worker, Instant now) {
+  private void grantTo(Lane lane, Choice choice, Instant now) {
+    KnownWorker worker = choice.worker();
     Kind kind = Kind.of(lane.spec());
     WorkerRegistry registry = registry(kind);
     int even =
@@ -490,7 +492,7 @@ final class Dispatcher {
         && !matching.isHeldInTime(lane, worker, count, registry, fairQueue.size(kind), now)) {
       count /= 2;
     }
-    backlog.granted(lane, grant(lane, worker, count, now));
+    backlog.granted(lane, grant(lane, choice, count, now));
     startBudgets.started(lane.spec(), count);
     granted.add(lane);
     // Only the scheduler can pace the starts at a throttled worker.
@@ -531,11 +533,12 @@ final class Dispatcher {
   Optional<Grant> grantOutOfTurn(WaitingJob job, Instant now) {
     JobId id = job.spec().id();
     return isAllowed(job) && queue.mayStart(id)
-        ? choose(id, job, true, now).map(worker -> grant(job, worker, 1, now).getFirst())
+        ? choose(id, job, true, now).map(choice -> grant(job, choice, 1, now).getFirst())
         : Optional.empty();
   }
 
-  private List<Grant> grant(WaitingJob job, KnownWorker worker, int count, Instant now) {
+  private List<Grant> grant(WaitingJob job, Choice choice, int count, Instant now) {
+    KnownWorker worker = choice.worker();
     WorkerRegistry registry = registry(Kind.of(job.spec()));
     boolean isFree = worker.free(now) > 0;
     // Jobs that the worker holds already may take a slot that seems to be free.
@@ -558,7 +561,8 @@ final class Dispatcher {
               slot.origin(),
               bids,
               isHeld,
-              worker.maxPayloadSize()));
+              worker.maxPayloadSize(),
+              choice.reason()));
     }
     return grants;
   }
@@ -571,7 +575,7 @@ final class Dispatcher {
     registry(kind).offers().satisfied();
   }
 
-  private Optional<KnownWorker> choose(JobId id, WaitingJob job, boolean mayHold, Instant now) {
+  private Optional<Choice> choose(JobId id, WaitingJob job, boolean mayHold, Instant now) {
     Kind kind = Kind.of(job.spec());
     WorkerRegistry registry = registry(kind);
     int waiting = Math.max(1, fairQueue.size(kind));

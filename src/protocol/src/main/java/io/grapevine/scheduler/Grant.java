@@ -3,6 +3,7 @@ package io.grapevine.scheduler;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.AwardToken;
 import io.grapevine.job.JobEvent;
+import io.grapevine.job.selection.ChoiceReason;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.job.selection.ScoredBid;
 import io.grapevine.job.selection.SlotOrigin;
@@ -26,10 +27,11 @@ public record Grant(
     SlotOrigin slot,
     List<ScoredBid> bids,
     boolean held,
-    long maxPayloadSize) {
+    long maxPayloadSize,
+    ChoiceReason reason) {
 
   JobEvent.Awarded award(AttemptId attempt, Instant when) {
     return new JobEvent.Awarded(
-        attempt.job(), when, attempt, worker, reservation, token, slot, bids, held);
+        attempt.job(), when, attempt, worker, reservation, token, slot, bids, held, reason);
   }
 }

@@ -5,6 +5,7 @@ import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.message.Sample;
+import io.grapevine.job.selection.ChoiceReason;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
@@ -76,6 +77,8 @@ final class Matching {
   private final ToDoubleFunction<PeerId> workDone;
   private Instant lookAgainAt = Instant.MAX;
 
+  record Choice(KnownWorker worker, ChoiceReason reason) {}
+
   /**
    * An eligible worker, with its estimates for one job.
    *
@@ -90,6 +93,8 @@ final class Matching {
       return isWarm ? seconds : cost;
     }
   }
+
+  private record Ranked(Option option, ChoiceReason reason) {}
 
   /**
    * Decides for one requester.
@@ -120,7 +125,7 @@ final class Matching {
    *     have come
    * @return empty if the job has to wait, or is better off if it waits
    */
-  Optional<KnownWorker> choose(
+  Optional<Choice> choose(
       WaitingJob job, WorkerRegistry registry, int waiting, Instant askedAt, Instant now) {
     if (registry.workers().stream().allMatch(worker -> worker.free(now) == 0)) {
       return Optional.empty();
@@ -131,11 +136,8 @@ final class Matching {
       return Optional.empty();
     }
     PeerId preferred = job.spec().options().preferredWorker();
-    Option best =
-        open.stream()
-            .filter(one -> Objects.equals(preferred, one.worker.id()))
-            .findAny()
-            .orElseGet(() -> best(job.spec(), open));
+    Ranked ranked = best(job.spec(), open);
+    Option best = ranked.option;
     if (!best.isFree) {
       Instant until = min(registry.awaitBid(now), best.worker.awaitBid(now)).plus(MAX_PATIENCE);
       if (now.isBefore(until)) {
@@ -146,7 +148,7 @@ final class Matching {
     }
     boolean isTried = job.hasTried(best.worker.id());
     if (!isTried && Objects.equals(preferred, best.worker.id())) {
-      return Optional.of(best.worker);
+      return Optional.of(new Choice(best.worker, ranked.reason));
     }
     boolean isWorthAnswers =
         preferred != null
@@ -166,7 +168,7 @@ final class Matching {
         && reach * jobsDoneSooner(best, options, now) >= waiting) {
       return waitUntil(now.plus(part(best.seconds, LOOKS)));
     }
-    return Optional.of(best.worker);
+    return Optional.of(new Choice(best.worker, ranked.reason));
   }
 
   /**
@@ -177,8 +179,7 @@ final class Matching {
    * @param waiting number of waiting jobs of this kind, this one included
    * @return empty if the job has to wait here
    */
-  Optional<KnownWorker> chooseHolder(
-      WaitingJob job, WorkerRegistry registry, int waiting, Instant now) {
+  Optional<Choice> chooseHolder(WaitingJob job, WorkerRegistry registry, int waiting, Instant now) {
     JobSpec spec = job.spec();
     if (policy(spec) != SelectionPolicy.SOONEST
         || registry.workers().stream().allMatch(worker -> worker.holds(spec) == 0)) {
@@ -194,7 +195,8 @@ final class Matching {
         .min(
             Comparator.comparingDouble(
                 worker -> worker.credit().secondsBehind(worker.running(), spec.payload().size())))
-        .filter(holder -> isHeldInTime(job, holder, 1, registry, waiting, now));
+        .filter(holder -> isHeldInTime(job, holder, 1, registry, waiting, now))
+        .map(holder -> new Choice(holder, ChoiceReason.SHORTEST_QUEUE));
   }
 
   /**
@@ -223,7 +225,7 @@ final class Matching {
     return jobs + count <= waiting;
   }
 
-  private Optional<KnownWorker> waitUntil(Instant instant) {
+  private Optional<Choice> waitUntil(Instant instant) {
     lookAgainAt = min(lookAgainAt, instant);
     return Optional.empty();
   }
@@ -276,7 +278,15 @@ final class Matching {
     return options;
   }
 
-  private Option best(JobSpec job, List<Option> open) {
+  private Ranked best(JobSpec job, List<Option> open) {
+    for (Option one : open) {
+      if (one.worker.id().equals(job.options().preferredWorker())) {
+        return new Ranked(one, ChoiceReason.PREFERRED);
+      }
+    }
+    if (open.size() == 1) {
+      return new Ranked(open.getFirst(), ChoiceReason.ONLY_AVAILABLE);
+    }
     long salt = job.id().value().getLeastSignificantBits();
     Comparator<Option> leastUsed =
         Comparator.comparingDouble((Option one) -> one.worker.usage())
@@ -286,13 +296,17 @@ final class Matching {
             .thenComparingLong(one -> Sample.hash(salt, one.worker.id()));
     return switch (policy(job)) {
       case FAIR ->
-          Collections.min(open, Comparator.comparingDouble(this::work).thenComparing(leastUsed));
+          new Ranked(
+              Collections.min(
+                  open, Comparator.comparingDouble(this::work).thenComparing(leastUsed)),
+              ChoiceReason.LEAST_WORK);
       case SOONEST -> {
         double soonest = open.stream().mapToDouble(Option::costIfFree).min().orElseThrow();
-        yield open.stream()
-            .filter(one -> one.costIfFree() <= soonest * EQUAL_FACTOR)
-            .min(leastUsed)
-            .orElseThrow();
+        List<Option> soon =
+            open.stream().filter(one -> one.costIfFree() <= soonest * EQUAL_FACTOR).toList();
+        yield new Ranked(
+            Collections.min(soon, leastUsed),
+            soon.size() == 1 ? ChoiceReason.SOONEST : ChoiceReason.LEAST_LOADED);
       }
     };
   }

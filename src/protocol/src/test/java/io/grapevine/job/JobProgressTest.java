@@ -61,7 +61,8 @@ class JobProgressTest {
                 JobSamples.TOKEN,
                 JobSamples.SLOT_ORIGIN,
                 List.of(),
-                false));
+                false,
+                null));
   }
 
   private void report(int number, Progress progress) {

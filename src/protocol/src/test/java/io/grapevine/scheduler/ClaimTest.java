@@ -11,6 +11,7 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.selection.ChoiceReason;
 import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEffect.Claim;
@@ -108,7 +109,8 @@ class ClaimTest {
         JobSamples.SLOT_ORIGIN,
         List.of(),
         place == HELD,
-        100);
+        100,
+        ChoiceReason.SOONEST);
   }
 
   private static JobEvent firstAward(int place) {

@@ -23,6 +23,7 @@ import io.grapevine.job.Receipt;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.message.DeclineReason;
+import io.grapevine.job.selection.ChoiceReason;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.scheduler.queue.JobQueue;
 import io.grapevine.testing.JobSamples;
@@ -155,7 +156,8 @@ final class JobFixture {
             slot.origin(),
             List.of(),
             isHeld,
-            worker.maxPayloadSize());
+            worker.maxPayloadSize(),
+            ChoiceReason.SOONEST);
     return step(() -> attempts.award(grant));
   }
 

@@ -13,6 +13,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.message.Bid;
 import io.grapevine.job.selection.Attributes;
+import io.grapevine.job.selection.ChoiceReason;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Load;
 import io.grapevine.job.selection.Requirement;
@@ -50,6 +51,20 @@ class MatchingTest {
   private int attempts;
 
   // Which worker
+
+  @Test
+  void choiceNamesTheRuleThatDecided() {
+    worker(1, 1, Duration.ofSeconds(4));
+    assertThat(reason()).isEqualTo(ChoiceReason.ONLY_AVAILABLE);
+    worker(2, 1, Duration.ofSeconds(2));
+    assertThat(reason()).isEqualTo(ChoiceReason.SOONEST);
+    worker(3, 1, Duration.ofMillis(2_100));
+    assertThat(reason()).isEqualTo(ChoiceReason.LEAST_LOADED);
+    policy = SelectionPolicy.FAIR;
+    assertThat(reason()).isEqualTo(ChoiceReason.LEAST_WORK);
+    preferred = peer(1);
+    assertThat(reason()).isEqualTo(ChoiceReason.PREFERRED);
+  }
 
   @Test
   void soonestResultWins() {
@@ -311,6 +326,10 @@ class MatchingTest {
 
   // Fixture
 
+  private ChoiceReason reason() {
+    return matching.choose(new Waiting(), registry, 99, ALL_ANSWERED, now).orElseThrow().reason();
+  }
+
   private Optional<Integer> choose(int waiting) {
     return choose(waiting, ALL_ANSWERED);
   }
@@ -319,7 +338,7 @@ class MatchingTest {
     matching.begin();
     return matching
         .choose(new Waiting(), registry, waiting, askedAt, now)
-        .map(worker -> SchedulerFixture.number(worker.id()));
+        .map(choice -> SchedulerFixture.number(choice.worker().id()));
   }
 
   private Attempt award(int worker) {
@@ -336,7 +355,8 @@ class MatchingTest {
             token,
             slot.origin(),
             List.of(),
-            false);
+            false,
+            null);
     Attempt attempt = new Attempt(award, SchedulerFixture.SELF);
     registry.started(peer(worker), token, now);
     registry.worker(peer(worker)).sent(token);

@@ -209,7 +209,8 @@ class JobMetersTest {
               JobSamples.TOKEN,
               JobSamples.SLOT_ORIGIN,
               List.of(),
-              false));
+              false,
+              null));
     }
 
     void started(int number, long millis) {

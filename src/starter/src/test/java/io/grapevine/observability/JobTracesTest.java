@@ -156,7 +156,8 @@ class JobTracesTest {
         JobSamples.TOKEN,
         JobSamples.SLOT_ORIGIN,
         List.of(),
-        false);
+        false,
+        null);
   }
 
   /** Notes in which span it hears of a job. */

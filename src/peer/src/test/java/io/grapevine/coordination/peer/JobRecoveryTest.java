@@ -305,7 +305,8 @@ class JobRecoveryTest {
         JobSamples.TOKEN,
         JobSamples.SLOT_ORIGIN,
         List.of(),
-        false);
+        false,
+        null);
   }
 
   private static List<JobEvent> history(JobEvent... later) {

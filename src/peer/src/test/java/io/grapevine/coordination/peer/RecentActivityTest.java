@@ -37,7 +37,8 @@ class RecentActivityTest {
               JobSamples.TOKEN,
               JobSamples.SLOT_ORIGIN,
               List.of(),
-              false));
+              false,
+              null));
     }
 
     assertThat(activity.minutes())

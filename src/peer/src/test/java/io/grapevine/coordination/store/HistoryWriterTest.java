@@ -38,7 +38,8 @@ class HistoryWriterTest {
             JobSamples.TOKEN,
             JobSamples.SLOT_ORIGIN,
             List.of(),
-            false);
+            false,
+            null);
     writer.write(List.of(new SchedulerEffect.Write(3, late, null)));
     assertThat(answers)
         .containsExactly(

@@ -257,7 +257,8 @@ public abstract class JobStoreContract {
             JobSamples.TOKEN,
             JobSamples.SLOT_ORIGIN,
             List.of(),
-            false),
+            false,
+            null),
         new JobEvent.AttemptStarted(job(1), CoordinationSamples.T0, attempt, true),
         concluded(succeeded(job(1), peer(1), result)));
   }

@@ -33,6 +33,7 @@ import io.grapevine.job.RefusalReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
+import io.grapevine.job.selection.ChoiceReason;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Load;
 import io.grapevine.job.selection.Requirement;
@@ -90,7 +91,8 @@ class EventCodecTest {
             token,
             JobSamples.SLOT_ORIGIN,
             List.of(),
-            false);
+            false,
+            ChoiceReason.LEAST_LOADED);
     Job job = Job.of(List.of(StoredJobs.submitted(7), award));
 
     assertThat(EventCodec.decode(EventCodec.encode(award))).isEqualTo(award);
@@ -156,7 +158,8 @@ class EventCodecTest {
                     JobSamples.SLOT_ORIGIN.bid()),
                 new ScoredBid(
                     peer(4), 0, null, new Load(4, 0, 4, 1, 0.5), ScoredBid.Standing.BUSY, null)),
-            false));
+            false,
+            null));
     all.add(
         new JobEvent.BidRefused(
             job(7), START, new Refusal(2, peer(4), RefusalReason.UNSUITABLE, "too \"small\"")));

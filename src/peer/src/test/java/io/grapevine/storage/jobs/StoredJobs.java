@@ -22,6 +22,7 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.selection.ChoiceReason;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.Grant;
@@ -81,7 +82,8 @@ public final class StoredJobs {
                         JobSamples.SLOT_ORIGIN,
                         List.of(),
                         false,
-                        maxPayloadSize))
+                        maxPayloadSize,
+                        ChoiceReason.SOONEST))
             .toList();
     return new Claim(lane, SELF, submitted(1).spec(), grants, true, maxPayloadSize);
   }
@@ -155,7 +157,8 @@ public final class StoredJobs {
             JobSamples.TOKEN,
             JobSamples.SLOT_ORIGIN,
             List.of(),
-            false),
+            false,
+            null),
         new JobEvent.OfferAnnounced(job(number), START, 1, 1),
         new JobEvent.AttemptStarted(job(number), START, attempt, true),
         new JobEvent.AttemptEnded(job(number), START, attempt, AttemptEnd.SUCCEEDED, "", null),

@@ -139,6 +139,7 @@ public final class JobTimeline {
     add(EventKind.AWARDED, award.at())
         .attempt(award.attempt())
         .put("offer", slot.bid().offer())
+        .put("choice", award.reason())
         .put("reusedSlot", slot.reused());
   }
 

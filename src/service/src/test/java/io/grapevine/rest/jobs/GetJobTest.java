@@ -164,7 +164,8 @@ class GetJobTest extends RestTest {
             JobSamples.TOKEN,
             JobSamples.SLOT_ORIGIN,
             List.of(),
-            false));
+            false,
+            null));
     service.happens(
         new JobEvent.ProgressReported(
             job.id(), JobStories.NOW, attempt, new Progress(40, "page 2 of 5")));
