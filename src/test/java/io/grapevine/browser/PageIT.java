@@ -102,6 +102,43 @@ class PageIT extends PageFixture {
   }
 
   @Test
+  void stepsCountMachinesAndShowTheRecordedChoice() {
+    browser.open(page("laptop"));
+
+    String text =
+        browser.script(
+            """
+            return import(new URL('page/timeline.js', document.baseURI)).then(({ steps }) => {
+              const at = new Date().toISOString();
+              const event = (kind, worker, more) => ({ kind, at, worker, workerName: worker, ...more });
+              return steps({ submittedAt: at, attempts: [] }, [
+                event('BID_RECEIVED', 'one', { slots: 1 }),
+                event('BID_RECEIVED', 'one', { slots: 2 }),
+                event('BID_REFUSED', 'one', { reason: 'BUSY' }),
+                event('BID_REFUSED', 'two', { reason: 'BUSY' }),
+                event('AWARDED', 'one', { choice: 'PREFERRED' }),
+              ]).map(step => step.textContent).join();
+            })
+            """);
+
+    assertThat(text)
+        .contains("1 machine bid, 1 machine refused", "the job prefers this machine")
+        .containsOnlyOnce("one: ");
+  }
+
+  @Test
+  void workerWithoutOutcomesShowsNoTotalOfTheNetwork() {
+    start("shed", 0, "worker");
+    browser.open(page("shed"));
+
+    browser.see("0 dead");
+    assertThat(browser.text()).doesNotContain("jobs done");
+
+    peer("shed").close();
+    PEERS.remove("shed");
+  }
+
+  @Test
   void machineIsOffDutyOutsideItsHours() {
     LocalTime later = LocalTime.now(ZoneId.systemDefault()).plusHours(2);
     String hours = "%tR-%tR".formatted(later, later.plusHours(1));

@@ -102,8 +102,11 @@ function figures({ running, totals, counted, isRead }) {
   return h('ul', { class: 'figures' },
     figure(isRead && atMost(running.length), 'running jobs', link('jobs', { status: 'RUNNING' })),
     COUNTED.map(([text, filter], place) => figure(counted && atMost(counted[place]), text, link('jobs', filter))),
-    figure(totals && count(done), 'jobs done in the network', link('outcomes', { status: 'SUCCEEDED' })),
-    figure(totals && span(time), 'of work', link('outcomes')));
+    // A peer that is only a worker receives no outcomes, so a zero would be wrong there.
+    done > 0 && [
+      figure(count(done), 'jobs done in the network', link('outcomes', { status: 'SUCCEEDED' })),
+      figure(span(time), 'of work', link('outcomes')),
+    ]);
 }
 
 const atMost = number => (number < MAX_RUNNING ? count(number) : `${MAX_RUNNING}+`);

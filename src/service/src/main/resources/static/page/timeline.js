@@ -28,9 +28,14 @@ const VERDICT_TEXT = {
   EXCLUDED: 'not eligible',
 };
 
-/** Results that are expected within this factor and these seconds of the first one count as equally soon. */
-const EQUAL_FACTOR = 1.25;
-const EQUAL_SECONDS = 0.02;
+const CHOICE_TEXT = {
+  PREFERRED: 'Chosen because the job prefers this machine.',
+  ONLY_AVAILABLE: 'Chosen as the only eligible machine that was known to have room at that moment.',
+  SOONEST: 'Chosen because it was expected to be done first, allowing for any soft requirements.',
+  LEAST_LOADED: 'Chosen among equally fast machines, of which none was less busy.',
+  LEAST_WORK: 'Chosen because it had done the least work.',
+  SHORTEST_QUEUE: 'Chosen among busy machines, because it was expected to be done first.',
+};
 
 /** These events are shown as part of their attempt. */
 const OF_ATTEMPTS = ['ATTEMPT_STARTED', 'PAYLOAD_SENT', 'PROGRESS_REPORTED', 'ATTEMPT_ENDED'];
@@ -126,11 +131,16 @@ const isRepeatedOffer = (event, before) =>
 
 const isAnswer = event => event?.kind === 'BID_RECEIVED' || event?.kind === 'BID_REFUSED';
 
-function answers(job, events) {
+/** A machine may answer several times. It is shown once, with its last bid, or else with its last refusal. */
+function answers(job, all) {
+  const events = [...new Set(all.map(event => event.worker))].map(worker => {
+    const own = all.filter(event => event.worker === worker);
+    return own.findLast(event => event.kind === 'BID_RECEIVED') ?? own.at(-1);
+  });
   const bids = events.filter(event => event.kind === 'BID_RECEIVED').length;
   const title = [bids && `${plural(bids, 'machine')} bid`, bids < events.length && `${plural(events.length - bids, 'machine')} refused`];
   const said = event => (event.slots ? `: ${plural(event.slots, 'slot')}` : `: ${event.detail || words(event.reason)}`);
-  return step(job, events[0], title.filter(Boolean).join(', '), {
+  return step(job, all[0], title.filter(Boolean).join(', '), {
     body: h('ul', { class: 'answered' }, events.map(event =>
       h('li', { class: !event.slots && 'refused' }, machine(event.worker, event.workerName), said(event), event.earlier && ' (before this job came)'))),
   });
@@ -174,7 +184,7 @@ function attempt(job, event, isSent) {
     tone: attemptTone(made ?? event),
     numbers: isSent ? '3, 4' : event.step,
     body: [
-      h('p', null, why(job, bids), event.reusedSlot && ' An earlier job had freed the slot.',
+      h('p', null, CHOICE_TEXT[event.choice], event.reusedSlot && ' An earlier job had freed the slot.',
         isSent && ' It was dialled, confirmed the slot and was sent the payload.',
         made && [' ', isOver ? 'It had the job for ' : 'It has had the job for ', duration(made.awardedAt, made.endedAt), '.']),
       // The errors of the attempts that have started are at the top of the page.
@@ -182,33 +192,6 @@ function attempt(job, event, isSent) {
       bids.length > 1 && h('details', null, h('summary', null, `Compare the ${bids.length} machines`), considered(bids)),
     ],
   });
-}
-
-/** What spoke for the machine, as the requester saw it then. */
-function why(job, [chosen, ...others]) {
-  if (!chosen) {
-    return '';
-  }
-  if (!others.length) {
-    return 'Chosen as the first machine to answer.';
-  }
-  const free = others.filter(bid => bid.verdict === 'OUTBID');
-  if (!free.length) {
-    return 'Chosen as the only eligible machine that reserved a slot.';
-  }
-  const among = `Chosen of ${free.length + 1} that reserved a slot`;
-  if (job.policy === 'FAIR') {
-    return `${among}: it had done the least work.`;
-  }
-  const isLater = bid => bid.score > chosen.score * EQUAL_FACTOR + EQUAL_SECONDS;
-  if (chosen.score && free.every(isLater)) {
-    return `${among}: it was expected to be done first.`;
-  }
-  const usage = bid => bid.load.running / bid.load.slots;
-  if (free.every(bid => isLater(bid) || usage(chosen) <= usage(bid))) {
-    return `${among}: none was expected to be done sooner, and none was less busy.`;
-  }
-  return `${among}: the others had done more work, or fit the job less well.`;
 }
 
 function outcome(job, event) {
