@@ -174,7 +174,8 @@ const contactText = (contact, since) => ({
 })[contact] ?? 'works on it';
 
 export const attemptTitle = ({ worker, workerName, startedAt, end, contact, silentSince }) => [machine(worker, workerName), ' ',
-  end ? END_TEXT[end] ?? words(end) : startedAt ? contactText(contact, silentSince) : 'was chosen and is being dialled'];
+  end === 'DECLINED' && startedAt ? 'could not continue the job'
+    : end ? END_TEXT[end] ?? words(end) : startedAt ? contactText(contact, silentSince) : 'was chosen and is being dialled'];
 
 function attempt(job, event, isSent) {
   const bids = (job.bids ?? []).filter(bid => bid.award === event.award);

@@ -581,7 +581,11 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
           // attempt if that had started.
           case RUNNING, LOST, REDIALING -> reason != DeclineReason.NO_CAPACITY;
         };
-    String why = detail.isBlank() ? reason.toString() : reason + ": " + detail;
+    String what =
+        reason == DeclineReason.NO_BID && isStartPossible
+            ? "the worker may have restarted"
+            : reason.toString();
+    String why = detail.isBlank() ? what : what + ": " + detail;
     // A start that was recorded ahead of the payload is taken back if the worker never got that.
     boolean isTakenBack = !isStartPossible && attempt.startedAt != null;
     failOver(

@@ -23,6 +23,8 @@ class ReconnectTest {
   void jobWaitsForAnotherSlotIfTheWorkerDoesNotKnowIt() {
     JobFixture fixture = JobFixture.running().connectionLost(1).declined(1, DeclineReason.NO_BID);
     assertThat(fixture.lines()).containsExactly("ended #1 DECLINED");
+    assertThat(fixture.history().getLast())
+        .hasFieldOrPropertyWithValue("detail", "the worker may have restarted");
     assertThat(fixture.isWaiting()).isTrue();
   }
 
