@@ -10,6 +10,7 @@ import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;
 import io.grapevine.rest.access.AccessRules;
+import io.grapevine.rest.access.Forwardable;
 import io.grapevine.rest.access.Right;
 import io.grapevine.rest.binding.RawJson;
 import io.grapevine.rest.model.JobSubmission;
@@ -170,6 +171,14 @@ public class ContractAgreementTest extends RestTest {
           .as(route.name())
           .isEqualTo(needed == null ? List.of() : List.of(needed.authority()));
     }
+  }
+
+  @Test
+  void callsAboutOneJobAreForwardable() {
+    assertThat(routes())
+        .filteredOn(route -> AccessRules.isAboutOneJob(route.handler()))
+        .isNotEmpty()
+        .allMatch(route -> route.handler().hasMethodAnnotation(Forwardable.class));
   }
 
   @Test

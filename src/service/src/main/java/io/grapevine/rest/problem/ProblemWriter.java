@@ -44,6 +44,12 @@ public final class ProblemWriter {
     write(request, response, cause.problem());
   }
 
+  /** Answers an error of which only the status is known. */
+  public static void write(HttpServletRequest request, HttpServletResponse response, int status)
+      throws IOException {
+    write(request, response, Problems.ofStatus(status));
+  }
+
   static void write(HttpServletRequest request, HttpServletResponse response, ProblemDetail problem)
       throws IOException {
     write(

@@ -1,6 +1,8 @@
-package io.grapevine.rest.problem;
+package io.grapevine.rest.server;
 
-import jakarta.annotation.security.PermitAll;
+import io.grapevine.rest.access.Requires;
+import io.grapevine.rest.access.Right;
+import io.grapevine.rest.problem.ProblemWriter;
 import jakarta.servlet.RequestDispatcher;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -19,7 +21,7 @@ import org.springframework.web.bind.annotation.RestController;
 final class ProblemErrorController implements ErrorController {
 
   @RequestMapping("${spring.web.error.path:/error}")
-  @PermitAll
+  @Requires(Right.ADMIN) // This applies to direct calls. The container's dispatches pass no filter.
   void error(HttpServletRequest request, HttpServletResponse response) throws IOException {
     int status =
         request.getAttribute(RequestDispatcher.ERROR_STATUS_CODE) instanceof Integer code
@@ -30,6 +32,6 @@ final class ProblemErrorController implements ErrorController {
       // Tomcat reports malformed chunked encoding as a 500, although it is the client's error.
       status = 400;
     }
-    ProblemWriter.write(request, response, Problems.ofStatus(status));
+    ProblemWriter.write(request, response, status);
   }
 }
