@@ -7,7 +7,7 @@ import pytest
 from typing_extensions import assert_type
 
 import peer_tasks
-from grapevine import Child, Client, JobFailed, Task, _tasks, fan_out, task
+from grapevine import Child, Client, JobFailed, Task, _async_client, _tasks, fan_out, task
 from peer_tasks import bind, invert, invert_all, mirror, scan, spread
 from support import PATIENCE, api
 
@@ -36,6 +36,19 @@ def test_last_step_gets_the_results_and_further_arguments(either: Client, tmp_pa
     assert submit(pages, cover).result(PATIENCE) == scan(pages, cover) == "c|a .png deu|b .png deu"
 
 
+def test_children_are_listed_over_several_pages_the_newest_first(
+    either: Client, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(_async_client, "PAGE_JOBS", 2)
+    job = either.submit(scan, {"pages": [b"%d" % number for number in range(6)]})
+    job.result(PATIENCE)
+    last, *pages = job.children()
+    assert [either.job(it["id"]).result()[0] for it in pages] == list("543210")
+    assert all(it["parent"] == job.id and it["workerName"] for it in (last, *pages))
+    assert job.state()["children"] == dict(total=6, running=0, succeeded=6, failed=0, lastStep=last["id"])
+    assert (last["children"], list(either.job(last["id"]).children())) == (None, [])
+
+
 def test_parent_fails_with_the_error_of_its_child(either: Client) -> None:
     with pytest.raises(JobFailed, match="^ZeroDivisionError"):
         either.submit(invert_all.name, [1, 0]).result(PATIENCE)
@@ -47,8 +60,7 @@ def test_retry_reuses_the_successes_and_gives_the_others_its_options(client: Cli
     def children() -> dict[str, Any]:
         with pytest.raises(JobFailed):
             job.result(PATIENCE)
-        page = api(client, "GET", "jobs", params={"parent": job.state()["id"]}).json()
-        return {it["status"]: it for it in page["items"]}
+        return {it["status"]: it for it in job.children()}
 
     before = children()
     api(client, "POST", f"jobs/{job.id}/retry", params={"maxAttempts": 2})

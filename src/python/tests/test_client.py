@@ -1,6 +1,7 @@
 """Tests of both clients against a real peer."""
 
 import asyncio
+import io
 import json
 import multiprocessing
 import os
@@ -52,6 +53,22 @@ def test_file_is_sent_with_its_media_type_and_the_result_is_saved(client: Client
     job = client.submit("reverse", tmp_path / "a.pdf")
     assert job.save(tmp_path / "out", PATIENCE).read_bytes() == data[::-1]
     assert job.log() == "input.pdf\n"
+
+
+def test_open_file_arrives_as_a_path_with_its_suffix(client: Client, page: Path) -> None:
+    with page.open("rb") as file:
+        assert client.submit(read_page, file).result(PATIENCE) == "text .webp eng"
+    content = io.BytesIO(b"scan")
+    upload: Any = SimpleNamespace(read=content.read, seek=content.seek, name="field", filename="../a.png")
+    assert read_page.submit(upload, "deu").result(PATIENCE) == "scan .png deu"
+
+
+def test_stream_has_the_result_and_raises_a_failure_before_it_is_read(client: Client) -> None:
+    data = bytes(range(256)) * 10_000
+    pieces = list(client.submit("reverse", io.BytesIO(data)).stream(PATIENCE))
+    assert len(pieces) > 1 and b"".join(pieces) == data[::-1]
+    with pytest.raises(JobFailed):
+        client.submit("invert", -1).stream(PATIENCE)
 
 
 @pytest.mark.parametrize("payload", ["json", b"raw", {"file": b"form"}])

@@ -199,7 +199,7 @@ def test_field_with_an_alias_never_falls_back_to_its_default(value: Any) -> None
         {b"a": 1},
         {(FILE, 1): 1},
         PurePath("a"),
-        io.BytesIO(b"a"),
+        io.StringIO("a"),
         SecretStr("a"),
         Note(about=SecretStr("a")),
         TESTS,

@@ -35,6 +35,7 @@ export interface JobState {
   status: string;
   payloadFrom: string | null;
   retriedBy: string | null;
+  workerName: string | null;
   parent: string | null;
   children: { total: number; running: number; succeeded: number; failed: number; lastStep: string | null } | null;
   finishedAt: string | null;
@@ -184,6 +185,17 @@ export class Job<Result = unknown> {
 
   async state(): Promise<JobState> {
     return this.#state();
+  }
+
+  /** Yields the states of the children that exist so far, with the last step, the newest first. */
+  async *children(): AsyncGenerator<JobState> {
+    const parameters = new URLSearchParams({ parent: (await this.#state()).id, limit: '200' });
+    for (;;) {
+      const { items, nextCursor } = await (await this.#client.request(`jobs?${parameters}`)).json();
+      yield* items;
+      if (!nextCursor) return;
+      parameters.set('cursor', nextCursor);
+    }
   }
 
   /**

@@ -143,6 +143,14 @@ test('the results of children are one list, with the files of nested forms', asy
   assert.deepEqual([number, await raw.text(), page.name, await page.text()], [1, 'raw', 'file.png', 'text']);
 });
 
+test('children are listed beyond one page', async () => {
+  const job = await client.submit('spread', Array(201).fill(1));
+  await job.result();
+  const parents = [];
+  for await (const child of job.children()) parents.push(child.parent);
+  assert.deepEqual(parents, Array(201).fill(job.id));
+});
+
 test('a failure has the remote trace', async () => {
   const job = await client.submit('invert', 0, { maxAttempts: 1 });
   await assert.rejects(job.result(), { name: 'JobFailed', message: /^ZeroDivisionError/, trace: /return 1 \/ number/ });

@@ -21,6 +21,7 @@ from urllib.parse import quote
 import httpx
 from tqdm import tqdm
 
+from grapevine import _local_peer
 from grapevine._content import encode, to_json
 from grapevine._decoding import Decoder, as_upload, parse, paths_in
 from grapevine._errors import GrapevineError, JobFailed, Mismatch
@@ -34,6 +35,7 @@ OnProgress = Callable[[int, str], object]
 
 RETRY_SECONDS = 60
 WAIT_SECONDS = 20
+PAGE_JOBS = 200
 BULK_JOBS = 500
 BULK_BYTES = 4 << 20
 _ANYTHING = Decoder(Any)
@@ -45,11 +47,20 @@ class AsyncClient:
     def __init__(
         self, url: str | None = None, key: str | None = None, *, timeout: float | None = None
     ) -> None:
-        self.url = (url or os.environ.get("GRAPEVINE_URL") or "http://localhost:8080").rstrip("/")
-        key = key or os.environ.get("GRAPEVINE_KEY")
-        self._headers = {"Authorization": f"Bearer {key.strip()}"} if key else {}
+        url, key = url or os.environ.get("GRAPEVINE_URL"), key or os.environ.get("GRAPEVINE_KEY")
+        self._url, self._key = (url or "http://localhost:8080").rstrip("/"), (key or "").strip()
+        self._finds_peer = not url and not key
         self._timeout = timeout
-        self._io = Transport(self.url)
+        self._io = Transport(self._url)
+
+    @property
+    def url(self) -> str:
+        return self._url_and_key()[0]
+
+    def _url_and_key(self) -> tuple[str, str]:
+        """Looks for the local peer before each call, because a restart changes its token."""
+        local = _local_peer.find() if self._finds_peer and not Transport.stand_in else None
+        return local or (self._url, self._key)
 
     async def submit(
         self, type: str | Declared, payload: Any = None, *, idempotency_key: str | None = None, **options: Any
@@ -167,12 +178,16 @@ class AsyncClient:
         pause = 0.1
         while True:
             try:
-                response = await self._send_once(method, path, body, min(deadline + 1, give_up), **request)
+                url, key = self._url_and_key()
+                until = min(deadline + 1, give_up)
+                response = await self._send_once(method, f"{url}/api/v1/{path}", key, body, until, **request)
                 if response.is_success:
                     return response
                 error, asked = _refusal(response), response.headers.get("Retry-After", "")
             except (httpx.NetworkError, httpx.TimeoutException, httpx.RemoteProtocolError) as broken:
-                error, asked = GrapevineError(f"The peer at {self.url} cannot be reached: {broken}"), ""
+                error, asked = GrapevineError(f"The peer at {url} cannot be reached: {broken}"), ""
+            except _local_peer.NotRunning as stopped:
+                error, asked = stopped, ""
             now = time.monotonic()
             if self._timeout is not None or deadline == math.inf:
                 give_up = min(give_up, now + (RETRY_SECONDS if self._timeout is None else self._timeout))
@@ -186,7 +201,8 @@ class AsyncClient:
     async def _send_once(
         self,
         method: str,
-        path: str,
+        url: str,
+        key: str,
         body: Body | None,
         until: float,
         headers: Any = (),
@@ -197,10 +213,10 @@ class AsyncClient:
         """`wait` is the time in seconds for which the peer may be silent because it has nothing to say."""
         seconds = max(0.1, min(120 + wait, until - time.monotonic()))
         limits = httpx.Timeout(None if seconds == math.inf else seconds, connect=min(10, seconds))
-        headers = {**self._headers, **dict(headers)}
+        headers = dict(headers) | ({"Authorization": f"Bearer {key}"} if key else {})
         if body:
             headers |= {"Content-Type": body.media_type, "Content-Length": str(body.size())}
-        request = {"method": method, "url": f"{self.url}/api/v1/{path}", "headers": headers, "params": params}
+        request = {"method": method, "url": url, "headers": headers, "params": params}
         if Transport.stand_in:
             return await self._io.compute(Transport.stand_in, httpx.Request(content=body, **request))
         response = await self._io.send(body, extensions={"timeout": limits.as_dict()}, **request)
@@ -238,6 +254,16 @@ class AsyncJob(Generic[R]):
             if not state.get("retriedBy"):
                 return state
             self._latest = state["retriedBy"]
+
+    async def children(self) -> AsyncGenerator[dict[str, Any], None]:
+        query = {"parent": (await self._state())["id"], "limit": PAGE_JOBS}
+        while True:
+            page = (await self._client._send("GET", "jobs", params=query)).json()
+            for child in page["items"]:
+                yield child
+            if not page["nextCursor"]:
+                return
+            query["cursor"] = page["nextCursor"]
 
     async def pipe(self, type: str | Declared, **options: Any) -> AsyncJob[Any]:
         await self._state()
@@ -294,6 +320,19 @@ class AsyncJob(Generic[R]):
         await self._download(Path(file), deadline)
         return Path(file)
 
+    async def stream(
+        self, timeout: float | None = None, on_progress: OnProgress | None = None
+    ) -> AsyncGenerator[bytes, None]:
+        deadline = _deadline(timeout)
+        await self._await_success(deadline, on_progress)
+
+        async def pieces() -> AsyncGenerator[bytes, None]:
+            async with self._stream("result", deadline=deadline) as chunks:
+                async for chunk in chunks:
+                    yield chunk
+
+        return pieces()
+
     async def _download(self, file: Path, deadline: float) -> None:
         async with self._stream("result", deadline=deadline) as chunks:
             with file.open("wb") as output:
@@ -328,7 +367,7 @@ class AsyncJob(Generic[R]):
         try:
             yield self._io.chunks(response)
         except httpx.TransportError as broken:
-            raise GrapevineError(f"The connection to {self._client.url} broke: {broken}") from broken
+            raise GrapevineError(f"The connection to {response.url} broke: {broken}") from broken
         finally:
             await self._io.release(response)
 

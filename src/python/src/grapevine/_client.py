@@ -35,7 +35,9 @@ def _iterate(values: AsyncGenerator[R, None]) -> Generator[R, None, None]:
 class Client:
     """Submits jobs to a peer. It is safe for use by many threads, and after a fork.
 
-    `url` and `key` default to GRAPEVINE_URL and GRAPEVINE_KEY, and the URL then to http://localhost:8080.
+    `url` and `key` default to GRAPEVINE_URL and GRAPEVINE_KEY. With neither, the client calls the peer that
+    you have started on this machine, as the command line does. The last resort is http://localhost:8080.
+
     While the peer is away or busy, a call is repeated for a minute or for `timeout` seconds, and then raises
     `GrapevineError`. A submission keeps its idempotency key meanwhile, so it stays one job.
 
@@ -47,13 +49,17 @@ class Client:
         self, url: str | None = None, key: str | None = None, *, timeout: float | None = None
     ) -> None:
         self._calls = AsyncClient(url, key, timeout=timeout)
-        self.url = self._calls.url
-        self._calls._io = BlockingTransport(self.url)
+        self._calls._io = BlockingTransport(self._calls._url)
+
+    @property
+    def url(self) -> str:
+        """The peer's address. Raises `GrapevineError` if that is the local peer, and it is not running."""
+        return self._calls.url
 
     def submit(
         self, type: str | Declared, payload: Any = None, *, idempotency_key: str | None = None, **options: Any
     ) -> Job[Any]:
-        """Submits a job. The content of a `Path` or of `bytes` is sent, also from within other values.
+        """Submits a job. The content of a `Path`, `bytes` or an open file is sent, also within a value.
 
         Raises ValueError for a payload that would not arrive whole, such as NaN.
         """
@@ -119,6 +125,10 @@ class Job(Generic[R]):
         """Returns the job as the REST API shows it, with its `status`, `progress` and `attempts`."""
         return complete(self._calls.state())
 
+    def children(self) -> Generator[dict[str, Any], None, None]:
+        """Yields the states of the jobs that `fan_out` has made so far, with `then`, the newest first."""
+        return _iterate(self._calls.children())
+
     def pipe(self, type: str | Declared, **options: Any) -> Job[Any]:
         """Submits a job whose payload is the result of this one, without waiting for that.
 
@@ -148,6 +158,12 @@ class Job(Generic[R]):
     ) -> Path:
         """Waits as `result` does, and streams the bytes of the result into a file."""
         return complete(self._calls.save(file, timeout, on_progress))
+
+    def stream(
+        self, timeout: float | None = None, on_progress: OnProgress | None = None
+    ) -> Generator[bytes, None, None]:
+        """Waits as `result` does, and then returns the bytes of the result in pieces, as for a response."""
+        return _iterate(complete(self._calls.stream(timeout, on_progress)))
 
     def log(self) -> str:
         """Returns the last 64 KiB of each attempt's log."""

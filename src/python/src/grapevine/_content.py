@@ -1,12 +1,12 @@
 """Turns Python values into the bytes of payloads and results. A value is encoded whole, or is refused.
 
-There are three forms. A lone `Path` or `bytes` is raw content, a value without any is JSON, and a value that
+There are three forms. A lone file or `bytes` is raw content, a value without any is JSON, and a value that
 contains some is a form, which `_forms` describes. Equal values always give equal bytes, because the peer
 compares those when an idempotency key is used again.
 """
 
 import dataclasses
-import io
+import inspect
 import json
 import mimetypes
 from collections import deque
@@ -17,7 +17,7 @@ from typing import Any
 from pydantic import AliasChoices, BaseModel
 from pydantic_core import to_jsonable_python
 
-from grapevine._forms import BINARY, JSON, USUAL_SUFFIXES, Body, Place, suffix_of, write_form
+from grapevine._forms import BINARY, JSON, USUAL_SUFFIXES, Body, FileContent, Place, suffix_of, write_form
 
 _SCALARS = {str, int, float, bool, type(None)}
 
@@ -27,7 +27,7 @@ def encode(value: Any, as_form: bool = False) -> Body:
     splitter = _Splitter()
     rest = splitter.split(value, ())
     if (lone := splitter.files.get(())) is not None:
-        return Body(_media_type(lone) if isinstance(lone, Path) else BINARY, [lone])
+        return Body(_media_type(lone) if isinstance(lone, Path | FileContent) else BINARY, [lone])
     text = _dump(rest)
     return write_form(text, splitter.files) if splitter.files or as_form else Body(JSON, [text])
 
@@ -40,8 +40,22 @@ def to_json(value: Any) -> bytes:
     return b"".join(body)
 
 
-def _media_type(file: Path) -> str:
-    guess, compression = mimetypes.guess_type(file)
+def is_open_file(value: Any) -> bool:
+    """The uploads of Flask and Django are no `IOBase`, but have its methods."""
+    return all(callable(getattr(value, name, None)) for name in ("read", "seek"))
+
+
+def _read(file: Any) -> FileContent:
+    """Reads the rest at once, because the file may be closed before a call is sent or repeated."""
+    if inspect.iscoroutinefunction(file.read) or not isinstance(data := file.read(), bytes):
+        raise ValueError(f"a {type(file).__name__} cannot be sent; use a blocking file in binary mode")
+    content = FileContent(data)
+    content.name = "file" + suffix_of(str(getattr(file, "filename", None) or getattr(file, "name", "")))
+    return content
+
+
+def _media_type(file: Path | FileContent) -> str:
+    guess, compression = mimetypes.guess_type(f"./{file.name}")
     media_type, suffix = guess if guess and not compression else BINARY, suffix_of(file.name)
     return (
         f"{media_type};suffix={suffix}" if suffix and USUAL_SUFFIXES.get(media_type) != suffix else media_type
@@ -78,7 +92,11 @@ class _Splitter:
             self.files[place] = _readable(value) if isinstance(value, Path) else bytes(value)
             self._changes += 1
             return None
-        if isinstance(value, PurePath | io.IOBase):
+        if is_open_file(value):
+            self.files[place] = _read(value)
+            self._changes += 1
+            return None
+        if isinstance(value, PurePath):
             raise ValueError(f"a {type(value).__name__} cannot be sent; use a Path or bytes for content")
         if hasattr(value, "get_secret_value"):
             raise ValueError(f"a {type(value).__name__} would arrive as asterisks; use get_secret_value()")

@@ -36,6 +36,12 @@ Place = tuple[str, ...]
 """The keys and indexes that lead to a member of a value."""
 
 
+class FileContent(bytes):
+    """What was read from an open file. It is sent as a `Path` of this name would be."""
+
+    name: str
+
+
 @dataclass
 class Body:
     """A payload or a result. Iterating over it streams its bytes, with one file open at a time."""
@@ -94,7 +100,7 @@ def write_form(text: bytes, files: Mapping[Place, bytes | Path | Body]) -> Body:
     parts: list[tuple[str, bytes | Path]] = [(f'name="$"\r\nContent-Type: {JSON}', text)]
     for place, content in files.items():
         name, media_type = "/".join(quote(step, safe="") for step in place), BINARY
-        file_name = "file" + suffix_of(content.name) if isinstance(content, Path) else "bytes"
+        file_name = "file" + suffix_of(content.name) if isinstance(content, Path | FileContent) else "bytes"
         if isinstance(content, Body):
             name, file_name = name or "$arguments", "result"
             media_type, content = content.media_type, b"".join(content)

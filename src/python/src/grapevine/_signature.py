@@ -16,7 +16,7 @@ from typing import Any, Optional, get_type_hints
 
 from pydantic import PydanticUserError, TypeAdapter
 
-from grapevine._content import encode
+from grapevine._content import encode, is_open_file
 from grapevine._decoding import Decoder, as_upload, parse
 from grapevine._errors import Mismatch
 from grapevine._forms import BINARY, FORM, JSON, Body
@@ -81,7 +81,7 @@ class Signature:
         if not named or not self._is_single:
             return encode(named or None)
         value, only = named[self._first], self._decoders[self._first]
-        if only.may_be_file and isinstance(value, Path | bytes):
+        if only.may_be_file and (isinstance(value, Path | bytes) or is_open_file(value)):
             return encode(value)
         body = encode(named)
         if body.media_type != JSON:

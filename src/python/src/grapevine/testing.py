@@ -50,6 +50,9 @@ class _InlinePeer:
     def answer(self, request: httpx.Request) -> httpx.Response:
         content = request.read()
         match request.url.path.partition("/api/v1/")[2].split("/"):
+            case ["jobs"] if request.method == "GET":
+                children = [it for it in reversed(self.jobs) if it["parent"] == request.url.params["parent"]]
+                return httpx.Response(200, json={"items": children, "nextCursor": None})
             case ["jobs"]:
                 return httpx.Response(202, json=self._submit_json(json.loads(content)))
             case ["jobs", "bulk"]:
@@ -80,7 +83,9 @@ class _InlinePeer:
         state["payloadFrom"] = source
         return state
 
-    def _submit(self, type: str, payload: Body, after: list[str]) -> dict[str, Any]:
+    def _submit(
+        self, type: str, payload: Body, after: list[str], parent: str | None = None
+    ) -> dict[str, Any]:
         if type not in declared:
             raise LookupError(
                 f"No task is named {type}. Import its module before you submit its jobs inline."
@@ -88,13 +93,14 @@ class _InlinePeer:
         id = str(uuid.uuid4())
         state: dict[str, Any] = {"id": id, "type": type, "status": "RUNNING", "attempts": []}
         state |= dict.fromkeys(("result", "failure", "progress", "waitsFor", "payloadFrom", "finishedAt"))
+        state |= {"parent": parent, "children": None, "workerName": "inline"}
         self.jobs.append(state)
         self._states[id] = state
         if failed := [it for it in after if self._states.get(it, {}).get("failure")]:
             state.update(
                 status="CANCELLED", failure=self._states[failed[0]]["failure"] | {"code": "CANCELLED"}
             )
-        elif isinstance(outcome := self._with_children(_run(id, type, payload)), Failure):
+        elif isinstance(outcome := self._with_children(state, _run(id, type, payload)), Failure):
             code = "INPUT_REJECTED" if outcome.cause in (Cause.BAD_INPUT, Cause.MISMATCH) else "WORK_FAILED"
             state.update(status="FAILED", failure={"code": code, "detail": outcome.error})
             state["attempts"].append({"number": 1, "stackTrace": outcome.trace})
@@ -104,21 +110,29 @@ class _InlinePeer:
         state["finishedAt"] = datetime.now(timezone.utc).isoformat()
         return state
 
-    def _with_children(self, outcome: Body | Failure) -> Body | Failure:
+    def _with_children(self, parent: dict[str, Any], outcome: Body | Failure) -> Body | Failure:
         if isinstance(outcome, Failure) or outcome.media_type != CHILDREN:
             return outcome
+        counts: dict[str, Any] = dict(total=0, running=0, succeeded=0, failed=0, lastStep=None)
+        parent["children"] = counts
         entries = io.BytesIO(b"".join(outcome))
         outcomes: list[Body | Failure] = []
         for entry in map(json.loads, entries):
             payload = Body(entry["mediaType"], [entries.read(entry["size"] + 1)[:-1]])
             if entry.get("last"):
                 joined = _joined(outcomes, entry.get("resultsIn"), payload)
-                return joined if isinstance(joined, Failure) else self._child(entry["type"], joined)
-            outcomes.append(self._child(entry["type"], payload))
+                if isinstance(joined, Failure):
+                    return joined
+                last = self._submit(entry["type"], joined, [], parent["id"])
+                counts["lastStep"] = last["id"]
+                return self._outcome_of(last)
+            child = self._submit(entry["type"], payload, [], parent["id"])
+            counts["total"] += 1
+            counts["failed" if child["failure"] else "succeeded"] += 1
+            outcomes.append(self._outcome_of(child))
         return _joined(outcomes, None, outcome)
 
-    def _child(self, type: str, payload: Body) -> Body | Failure:
-        state = self._submit(type, payload, [])
+    def _outcome_of(self, state: dict[str, Any]) -> Body | Failure:
         if state["failure"]:
             return Failure(state["failure"]["detail"], state["attempts"][-1]["stackTrace"])
         return self._results[state["id"]]

@@ -1,0 +1,61 @@
+"""Finds this user's peer as the command line does: the one of the working directory, or else the latest one.
+
+While a peer runs, it locks the file that has its address, and keeps a token beside it that dies with it.
+The access key is never read, so a program that takes over the port of a stopped peer learns nothing of value.
+"""
+
+import os
+import stat
+import sys
+from pathlib import Path
+
+from grapevine._errors import GrapevineError
+
+LOCKED_BYTE = 4096  # The peer's class AddressFile defines this.
+
+
+class NotRunning(GrapevineError):
+    """The local peer has stopped, or is still starting."""
+
+
+def find() -> tuple[str, str] | None:
+    """Returns the peer's URL and token, or None if this user has no peer. Raises `NotRunning`."""
+    try:
+        if sys.platform == "win32" or not (data := _data_folder()):
+            return None
+        if not _is_locked(data / "address"):
+            raise NotRunning(f"The peer of {data} is not running. Start it, or set GRAPEVINE_URL.")
+        return _read_trusted(data / "address").rstrip("/"), _read_trusted(data / "address.token")
+    except OSError as error:
+        raise GrapevineError(f"The local peer cannot be used: {error}. Set GRAPEVINE_URL.") from error
+
+
+def _data_folder() -> Path | None:
+    key = Path(os.environ.get("GRAPEVINE_ACCESS_KEYFILE") or "data/access.key").absolute()
+    if os.path.exists(key) or os.path.exists("data/peer.key"):
+        return key.parent
+    state = os.environ.get("XDG_STATE_HOME") or os.path.expanduser("~/.local/state")
+    last = Path(state, "grapevine/last-peer")
+    return Path(_read_trusted(last)).parent if os.path.exists(last) else None
+
+
+def _is_locked(file: Path) -> bool:
+    import fcntl  # Windows lacks it.
+
+    if not file.is_file():
+        return False
+    with file.open("rb") as opened:
+        try:
+            fcntl.lockf(opened, fcntl.LOCK_SH | fcntl.LOCK_NB, 1, LOCKED_BYTE)
+        except (BlockingIOError, PermissionError):
+            return True
+    return False
+
+
+def _read_trusted(file: Path) -> str:
+    """Refuses a file by which another user could direct the jobs and the token to their own server."""
+    with open(os.open(file, os.O_RDONLY | os.O_NOFOLLOW), encoding="utf-8") as opened:
+        found = os.fstat(opened.fileno())
+        if found.st_uid not in (os.geteuid(), 0) or found.st_mode & (stat.S_IWGRP | stat.S_IWOTH):
+            raise PermissionError(f"another user may have written {file}")
+        return opened.read()
