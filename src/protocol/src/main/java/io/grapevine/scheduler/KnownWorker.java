@@ -3,6 +3,7 @@ package io.grapevine.scheduler;
 import static io.grapevine.limits.Comparables.max;
 
 import io.grapevine.job.AwardToken;
+import io.grapevine.job.Failure;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Usage;
 import io.grapevine.job.data.Bytes;
@@ -123,6 +124,11 @@ final class KnownWorker {
   private int failures;
   private Instant restsUntil = Instant.MIN;
 
+  /** Its latest bid's attributes and time, which outlast a disconnection. */
+  private Attributes bidAttributes = Attributes.NONE;
+
+  private Instant bidAt = Instant.MIN;
+
   /** Its latest answer to an offer. */
   private @Nullable OfferAnswer answer;
 
@@ -181,6 +187,8 @@ final class KnownWorker {
     bidAwaitedSince = null;
     load = bid.load();
     attributes = bid.attributes();
+    bidAttributes = attributes;
+    bidAt = now;
     maxPayloadSize = bid.maxPayloadSize();
     said = bid.runTime();
     int inUse = Objects.requireNonNullElse(bid.inUse(), running.size() - unsent.size());
@@ -215,6 +223,13 @@ final class KnownWorker {
 
   Attributes attributes() {
     return attributes;
+  }
+
+  /** The schema of its latest bid, if it has bid or worked since that time. */
+  Optional<String> schemaSeenSince(Instant since) {
+    return bidAt.isAfter(since) || hasWorkedSince(since)
+        ? bidAttributes.find(Failure.SCHEMA_ATTRIBUTE)
+        : Optional.empty();
   }
 
   long maxPayloadSize() {

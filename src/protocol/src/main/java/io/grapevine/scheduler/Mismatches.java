@@ -4,6 +4,7 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.libp2p.peer.PeerId;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,16 +14,20 @@ import java.util.Optional;
  * Decides what follows when a payload does not fit a worker's schema. During a rolling deployment
  * the workers of one type have different schemas, so each schema may reject a job once, and that
  * costs no attempt. The job fails when the schemas of all connected workers have rejected it.
+ *
+ * <p>A worker that has just been lost still counts. Otherwise a short outage of the first upgraded
+ * worker would fail the children that it has made with a new parameter.
  */
 record Mismatches(AttemptBudget attempts, WorkerRegistry registry) {
+  static final Duration LOST_WORKER_GRACE = Duration.ofMinutes(5);
+
   /** Whether this worker would reject the job. That is unknown before its first bid. */
   boolean rulesOut(KnownWorker worker) {
-    return attempts.has(
-        it -> {
-          String rejecting = it.failure == null ? null : it.failure.schema();
-          return rejecting != null
-              && worker.attributes().find(Failure.SCHEMA_ATTRIBUTE).equals(Optional.of(rejecting));
-        });
+    return worker.attributes().find(Failure.SCHEMA_ATTRIBUTE).filter(this::hasRejected).isPresent();
+  }
+
+  private boolean hasRejected(String schema) {
+    return attempts.has(it -> it.failure != null && schema.equals(it.failure.schema()));
   }
 
   /** The latest rejection; empty if there is none, or if a worker has started the job since. */
@@ -46,6 +51,11 @@ record Mismatches(AttemptBudget attempts, WorkerRegistry registry) {
         .forEach(it -> connected.add(it.worker()));
     List<KnownWorker> allowed =
         connected.stream().map(registry::worker).filter(it -> it.isAllowed(job)).toList();
-    return !allowed.isEmpty() && allowed.stream().allMatch(this::rulesOut);
+    return !allowed.isEmpty()
+        && allowed.stream().allMatch(this::rulesOut)
+        && registry.workers().stream()
+            .filter(it -> it.isAllowed(job))
+            .flatMap(it -> it.schemaSeenSince(now.minus(LOST_WORKER_GRACE)).stream())
+            .allMatch(this::hasRejected);
   }
 }

@@ -8,6 +8,7 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.testing.JobSamples;
@@ -15,6 +16,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Workers of one type with different schemas, as during a rolling deployment. */
 class MismatchesTest {
@@ -65,6 +67,27 @@ class MismatchesTest {
 
     assertThat(fixture.awards).containsExactly("1 at 1", "1 at 1");
     assertThat(outcome(1).status()).isEqualTo(JobStatus.SUCCEEDED);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void rejectedJobWaitsSomeMinutesForTheSchemaOfALostWorker(boolean isReplaced) {
+    SchedulerFixture.Machine upgraded = fixture.worker(1, 1, SECOND).withSchema("new");
+    var options = JobSamples.OPTIONS.toBuilder().timeout(Duration.ofHours(1)).build();
+    fixture.submit(
+        new JobSpec(
+            JobSamples.job(1), JobSamples.ECHO, JobSamples.content("page"), options, null, "ada"));
+    fixture.run(Duration.ofMillis(500));
+    fixture.lose(upgraded);
+    rejecting(2, "old");
+    fixture.run(Duration.ofMinutes(1));
+
+    if (isReplaced) {
+      fixture.worker(3, 1, SECOND).withSchema("new");
+    }
+    fixture.run(Mismatches.LOST_WORKER_GRACE);
+
+    assertThat(outcome(1).status()).isEqualTo(isReplaced ? JobStatus.SUCCEEDED : JobStatus.FAILED);
   }
 
   @Test
