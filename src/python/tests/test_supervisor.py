@@ -470,6 +470,19 @@ def test_cleaner_of_temporary_files_does_no_harm(shared: Supervisor) -> None:
     assert run(shared, "return (job.folder / 'note').write_text('abc')").result == 3
 
 
+def test_start_deletes_the_job_folders_of_dead_supervisors_only(start: Start, gate: Gate) -> None:
+    first = start(SCRIPT).connect()
+    first.post("script", function(f"wait_at({gate.port})"))
+    waiter, (folder,) = gate.accept(), first.folder.glob("grapevine-*")
+    start(SCRIPT).connect()
+    assert folder.exists()
+    first.process.kill()
+    first.process.wait()
+    waiter.await_end()
+    start(SCRIPT).connect()
+    assert not folder.exists()
+
+
 def test_django_is_set_up_and_a_dead_connection_is_replaced(start: Start, tmp_path: Path) -> None:
     database = {"ENGINE": "django.db.backends.sqlite3", "NAME": "db", "CONN_MAX_AGE": None}
     (tmp_path / "settings.py").write_text(

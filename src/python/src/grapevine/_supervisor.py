@@ -14,12 +14,11 @@ import dataclasses
 import json
 import os
 import secrets
-import shutil
 import sys
-import tempfile
 from http import HTTPStatus
 from pathlib import Path
 
+from grapevine import _folders
 from grapevine._forms import JSON, Body
 from grapevine._messages import Call, Cause, Failure, Program
 from grapevine._pool import KILL_SECONDS, ImportFailed, Pool, Pools, Run, in_background, path_of, report
@@ -104,7 +103,6 @@ class Endpoints:
     def __init__(self, pools: Pools) -> None:
         self.pools = pools
         self.secret = secrets.token_urlsafe(32)
-        self.folders: set[Path] = set()
         self.runs: dict[str, Run] = {}
 
     async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -139,7 +137,7 @@ class Endpoints:
         folder = run = None
         try:
             # An idle worker has no folder, so a cleaner of temporary files cannot take one away.
-            self.folders.add(folder := Path(tempfile.mkdtemp(prefix="grapevine-")))
+            folder = _folders.create()
             payload = await exchange.read(folder / "payload")
             run, obstacle = (
                 pool.start(Call(task, job, int(attempt), folder / "files", payload)),
@@ -151,7 +149,7 @@ class Endpoints:
                 pass  # The peer reads no answer before it has sent everything.
         finally:
             if folder and not run:
-                self.delete(folder)
+                _folders.delete(folder)
         if run:
             self.runs[location_of(run)] = run
             await self.poll(run, exchange)
@@ -194,11 +192,7 @@ class Endpoints:
     def forget(self, run: Run) -> None:
         if self.runs.pop(location_of(run), None):
             run.cancel()
-            run.outcome.add_done_callback(lambda _: self.delete(run.call.folder.parent))
-
-    def delete(self, folder: Path) -> None:
-        shutil.rmtree(folder, ignore_errors=True)
-        self.folders.discard(folder)
+            run.outcome.add_done_callback(lambda _: _folders.delete(run.call.folder.parent))
 
 
 def location_of(run: Run) -> str:
@@ -246,14 +240,14 @@ def main() -> None:
     parser.add_argument("--max-jobs", type=int, default=0)
     given = parser.parse_args()
     os.setsid()  # Signals from the terminal are for the peer, which lets running jobs finish.
+    _folders.delete_abandoned()
     endpoints = Endpoints(Pools(Program(given.modules, given.only, {}), given.concurrency, given.max_jobs))
     try:
         asyncio.run(supervise(endpoints))
     except ImportFailed as failure:
         sys.exit(str(failure))
     finally:
-        for folder in list(endpoints.folders):
-            endpoints.delete(folder)
+        _folders.delete_own()
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 package io.grapevine.storage.sql;
 
 import io.grapevine.coordination.machine.PrivateFiles;
+import io.grapevine.coordination.machine.TemporaryFolders;
 import java.io.IOException;
 import java.net.URL;
 import java.nio.channels.FileChannel;
@@ -116,13 +117,17 @@ public final class SqliteFile {
    * Loads the native library. The driver unpacks it into the directory for temporary files. Where
    * that directory forbids execution, as in many containers, it is unpacked beside the database.
    */
-  private static void loadLibrary(Path file) throws SQLException {
+  private static synchronized void loadLibrary(Path file) throws SQLException {
+    boolean isChosen = System.getProperty(LIBRARY_DIRECTORY) != null;
     try {
+      if (!isChosen) {
+        System.setProperty(LIBRARY_DIRECTORY, TemporaryFolders.create().toString());
+      }
       SQLiteJDBCLoader.initialize();
     } catch (Exception refused) {
       requireSupportedPlatform();
       Path beside = file.getParent();
-      if (beside == null || System.getProperty(LIBRARY_DIRECTORY) != null) {
+      if (beside == null || isChosen) {
         throw new SQLException("the native library of SQLite cannot be loaded", refused);
       }
       LOG.info(

@@ -1,5 +1,6 @@
 package io.grapevine.rest.jobs;
 
+import io.grapevine.coordination.machine.TemporaryFolders;
 import io.grapevine.os.OperatingSystem;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -83,9 +84,7 @@ final class ForwardedCallsConnector
    * path is too long.
    */
   private static @Nullable Path bindableSocket() throws IOException {
-    Path directory = Files.createTempDirectory("grapevine-");
-    directory.toFile().deleteOnExit(); // The web server deletes the socket.
-    Path path = directory.resolve("http");
+    Path path = TemporaryFolders.create().resolve("http");
     try (ServerSocketChannel trial = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
       trial.bind(UnixDomainSocketAddress.of(path));
       Files.delete(path);

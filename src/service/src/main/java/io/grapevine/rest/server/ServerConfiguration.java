@@ -1,5 +1,6 @@
 package io.grapevine.rest.server;
 
+import io.grapevine.coordination.machine.TemporaryFolders;
 import io.grapevine.rest.ClientConnection;
 import io.grapevine.rest.ClientMemory;
 import io.grapevine.rest.RestProperties;
@@ -10,7 +11,6 @@ import jakarta.servlet.http.HttpServletResponse;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -145,7 +145,11 @@ class ServerConfiguration {
    * in the order of their arrival.
    */
   static void customize(TomcatServletWebServerFactory factory, Environment settings) {
+    // Spring Boot would serve ./public or ./static, whose scripts could steal the UI's credentials.
     factory.setDocumentRoot(emptyDirectory());
+    if (!settings.containsProperty("server.tomcat.basedir")) {
+      factory.setBaseDirectory(emptyDirectory());
+    }
     factory.setProtocol(UnderscoreHostProtocol.class.getName());
     factory.addContextCustomizers(
         context -> {
@@ -171,15 +175,9 @@ class ServerConfiguration {
     }
   }
 
-  /**
-   * Creates an empty document root. Otherwise Spring Boot would serve ./public or ./static, whose
-   * scripts could steal the web UI's credentials.
-   */
   private static File emptyDirectory() {
     try {
-      File directory = Files.createTempDirectory("grapevine-").toFile();
-      directory.deleteOnExit();
-      return directory;
+      return TemporaryFolders.create().toFile();
     } catch (IOException full) {
       throw new UncheckedIOException(
           "The directory for temporary files cannot be written. Set java.io.tmpdir.", full);
