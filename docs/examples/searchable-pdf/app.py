@@ -1,12 +1,9 @@
 """The web application. It stores nothing, because the address of a document has the id of its job."""
 
-import tempfile
-from pathlib import Path
-
-from flask import Flask, redirect, render_template, request, send_file, url_for
+from flask import Flask, Response, redirect, render_template, request, url_for
 from grapevine import Client, GrapevineError, JobFailed
 
-from tasks import scan
+from tasks import read_page, scan
 
 app = Flask(__name__)
 client = Client()
@@ -19,23 +16,21 @@ def form():
 
 @app.post("/documents")
 def upload():
-    with tempfile.TemporaryDirectory() as folder:
-        pdf = Path(folder, "scan.pdf")
-        request.files["pdf"].save(pdf)
-        job = scan.submit(pdf)
+    job = scan.submit(request.files["pdf"])
     return redirect(url_for("progress", job_id=job.id), 303)
 
 
 @app.get("/documents/<uuid:job_id>")
 def progress(job_id):
-    return render_template("page.html", job=client.job(str(job_id)).state())
+    job = client.job(str(job_id))
+    state = job.state()
+    pages = [child for child in job.children() if child["type"] == read_page.name]
+    return render_template("page.html", job=state, pages=pages[::-1])
 
 
 @app.get("/documents/<uuid:job_id>/searchable.pdf")
 def download(job_id):
-    with tempfile.TemporaryDirectory() as folder:
-        # Flask opens the file at once, so it can still send it after the folder is deleted.
-        return send_file(client.job(str(job_id)).save(Path(folder, "searchable.pdf")))
+    return Response(client.job(str(job_id)).stream(), mimetype="application/pdf")
 
 
 @app.errorhandler(GrapevineError)

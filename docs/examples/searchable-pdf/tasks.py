@@ -32,12 +32,14 @@ def read_page(page: Path, lang: str) -> Path:
     picture = job.folder / f"{page.stem}-read.jpg"
     with PdfDocument(page) as document:
         document[0].render(scale=DPI / 72).to_pil().save(picture)
-    subprocess.run(
-        ["tesseract", picture, picture.with_suffix(""), "-l", lang, "--dpi", str(DPI), "pdf"],
+    # On a full disk Tesseract may cut its file short and report success, so Python writes the file.
+    pdf = subprocess.check_output(
+        ["tesseract", picture, "-", "-l", lang, "--dpi", str(DPI), "pdf"],
         env=os.environ | {"OMP_THREAD_LIMIT": "1"},  # The other cores read other pages.
-        check=True,
     )
-    return picture.with_suffix(".pdf")
+    result = picture.with_suffix(".pdf")
+    result.write_bytes(pdf)
+    return result
 
 
 @task

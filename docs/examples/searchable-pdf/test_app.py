@@ -49,6 +49,12 @@ def test_download_has_the_text_of_each_page_in_order(jobs):
     assert [job["type"] for job in jobs] == ["scan", "read-page", "read-page", "merge"]
 
 
+@needs_tesseract
+def test_progress_lists_each_page_with_its_state_and_machine():
+    page = browser.get(upload(scanned(["One", "Two"]))).text
+    assert page.count("<td>succeeded<td>inline") == 2
+
+
 def test_file_that_is_no_pdf_fails_with_a_reason():
     address = upload(b"a letter")
     assert "This file is not a PDF" in browser.get(address).text
