@@ -67,6 +67,9 @@ install_programs() {
   python3 -c 'import ensurepip' 2>/dev/null || packages+=(python3-venv)
   has go || packages+=(golang-go)
   has ip || packages+=(iproute2)
+  has nft || packages+=(nftables)
+  has curl || packages+=(curl)
+  has tesseract || packages+=(tesseract-ocr)
   has jq || packages+=(jq)
   has_postgres >/dev/null || packages+=(postgresql)
   if [ ${#packages[@]} -gt 0 ] && has apt-get; then

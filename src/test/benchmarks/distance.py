@@ -15,16 +15,11 @@ Python client from src/python.
 
 import argparse
 import contextlib
-import ctypes
 import json
 import os
-import queue
-import socket
 import sys
 import tempfile
-import threading
 import time
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
 
@@ -33,13 +28,12 @@ from grapevine import Client
 import figures
 from makespan import Program
 from support import http
+from support.links import MBIT, Link
 from support.namespaces import sh
 from support.peers import JAR, JAVA, as_arguments, free_address
-from support.waiting import PATIENCE, spawn
+from support.waiting import PATIENCE
 
 KB, MB = 10**3, 10**6
-MBIT = MB / 8  # bytes
-BUFFER_SECONDS = 0.02  # The proxy reads this far ahead, so that a late wake-up does not leave the link idle.
 JVM_OPTIONS = ("-XX:+UseSerialGC",)  # C2 stays on, since C1 has no intrinsics for ChaCha20 and SHA-256.
 
 
@@ -82,77 +76,13 @@ def {function}(payload: bytes) -> bytes:
 """
 
 
-class Direction:
-    """One direction of the link, whose bandwidth is shared by its connections."""
-
-    def __init__(self):
-        self.lock = threading.Lock()
-        self.busy_until = 0
-        self.configure(float("inf"), 0)
-
-    def configure(self, bandwidth, delay):
-        with self.lock:
-            self.bandwidth, self.delay, self.bytes = bandwidth, delay, 0
-
-    def forward(self, source, target):
-        in_flight = queue.SimpleQueue()
-        delivery = spawn(self.deliver, in_flight, target)
-        with contextlib.suppress(OSError):
-            while chunk := source.recv(65536):
-                with self.lock:
-                    self.bytes += len(chunk)
-                    departure = max(self.busy_until, time.monotonic()) + len(chunk) / self.bandwidth
-                    self.busy_until = departure
-                in_flight.put((departure + self.delay, chunk))
-                sleep_until(departure - BUFFER_SECONDS)
-        in_flight.put(None)
-        delivery.join()
-
-    @staticmethod
-    def deliver(in_flight, target):
-        with contextlib.suppress(OSError):
-            for arrival, chunk in iter(in_flight.get, None):
-                sleep_until(arrival)
-                target.sendall(chunk)
-            target.shutdown(socket.SHUT_WR)
-
-
-def sleep_until(moment):
-    time.sleep(max(0, moment - time.monotonic()))
-
-
-class Link:
-    """A network namespace whose only way out is a TCP proxy to the same port on the host's loopback."""
-
-    def __init__(self, stack):
-        self.namespace, self.port = f"distance-{os.getpid()}", http.free_port()
-        self.down, self.up = Direction(), Direction()
-        sh(f"ip netns add {self.namespace}")
-        stack.callback(sh, f"ip netns delete {self.namespace}")
-        sh("ip link set lo up", self.namespace)
-        with ThreadPoolExecutor(1) as thread:
-            spawn(self.accept, thread.submit(self.listen_inside).result())
-
-    def listen_inside(self):
-        """Moves the calling thread into the namespace for good."""
-        with open(f"/run/netns/{self.namespace}") as namespace:
-            if ctypes.CDLL(None, use_errno=True).setns(namespace.fileno(), 0):
-                raise OSError(ctypes.get_errno(), "setns has failed")
-        listener = socket.create_server(("127.0.0.1", self.port))
-        listener.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 256 * 1024)
-        return listener
-
-    def accept(self, listener):
-        while True:
-            spawn(self.connect, listener.accept()[0])
-
-    def connect(self, worker):
-        with contextlib.suppress(OSError), worker, socket.create_connection(("127.0.0.1", self.port)) as requester:
-            for end in worker, requester:
-                end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            upload = spawn(self.up.forward, worker, requester)
-            self.down.forward(requester, worker)
-            upload.join()
+def isolated_link(stack):
+    """Makes a network namespace whose only way out is the link."""
+    namespace = f"distance-{os.getpid()}"
+    sh(f"ip netns add {namespace}")
+    stack.callback(sh, f"ip netns delete {namespace}")
+    sh("ip link set lo up", namespace)
+    return Link(namespace, http.free_port())
 
 
 def start_peers(link, stack):
@@ -214,7 +144,7 @@ def main():
     parser.add_argument("--json", type=Path, default="target/distance.json", help="default: %(default)s")
     options = parser.parse_args()
     with contextlib.ExitStack() as stack:
-        link = Link(stack)
+        link = isolated_link(stack)
         port = start_peers(link, stack)
         results = {}
         figures.print_header("Scenario", "Time, s", "Least time, s", "Ratio", "Down, MB", "Up, MB")

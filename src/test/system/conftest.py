@@ -24,7 +24,9 @@ def pytest_addoption(parser):
     add("--debian-image", default="debian:13", help="the image of the operator's machines (default: %(default)s)")
     add("--model-servers", type=os.path.abspath, metavar="PROGRAM", help="the program that starts model servers")
 
-    add = parser.getgroup("history", "The history checker").addoption
+    add = parser.getgroup(
+        "history", "The history checker; the check of the application shares --seed and --seconds"
+    ).addoption
     add("--seed", type=int, default=1, help="fixes the choices of clients and faults, but not their timing")
     add("--seconds", type=int, default=120, help="how long the clients submit jobs (default: %(default)s)")
     add("--slow", type=int, default=1, help="multiplies the time that peers get to start and to finish their jobs")
@@ -34,6 +36,10 @@ def pytest_addoption(parser):
     add("--pooler", choices=["session", "transaction"], help="put a PgBouncer in this mode before the database")
     add("--next", type=os.path.abspath, metavar="JAR", help="upgrade the peers to this jar, and roll them back")
     add("--check", type=Path, metavar="FILE", help="judge a recorded history.json instead of recording one")
+
+    add = parser.getgroup("application", "The check of the example application").addoption
+    add("--release", type=Path, default=ROOT / "target", metavar="FOLDER", help="has the wheels (default: target)")
+    add("--picture", type=os.path.abspath, metavar="FILE", help="save a picture of the web UI instead of checking")
 
     add = parser.getgroup("kubernetes", "The test of the Helm chart").addoption
     add("--helm", type=shlex.split, metavar="OPTIONS", help="options for helm, such as the image; may be empty")
