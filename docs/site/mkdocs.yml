@@ -44,6 +44,7 @@ nav:
   - Tutorials:
       - tutorials/service.md
       - tutorials/python.md
+      - tutorials/searchable-pdf.md
       - tutorials/spring-boot.md
       - tutorials/remote-worker.md
   - Guides:

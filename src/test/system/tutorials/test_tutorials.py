@@ -1,8 +1,9 @@
-"""Follows the tutorials for the service, for Spring Boot, for the remote worker and for Python as a reader would.
+"""Follows the tutorials as a reader would.
 
 Each `sh` block of a page runs in a terminal, in the order of the page. The few words that a step expects must be
 both in the real output and in the output that the page shows. The machines and terminals are those of ../setup, so
-this check needs the same, and the ports of the tutorials exist only in its network namespaces. It also needs jq.
+this check needs the same, and the ports of the tutorials exist only in its network namespaces. It also needs jq
+and Tesseract.
 
 Grapevine is not built again: stand-ins for ./mvnw and grapevine start the packaged jar. The examples are compiled by
 the real Maven, offline, against the starter that ExampleApplicationIT has installed. So run this first:
@@ -13,6 +14,8 @@ the real Maven, offline, against the starter that ExampleApplicationIT has insta
 
 import re
 import shutil
+import subprocess
+import sys
 import time
 from pathlib import Path
 
@@ -21,8 +24,9 @@ import pytest
 from support import ROOT, namespaces, terminals
 from support.namespaces import sh
 from support.peers import JAVA_HOME
-from support.terminals import PATIENCE, Terminal
+from support.terminals import PATIENCE, PYTHON, Terminal
 
+PDF_EXAMPLE = ROOT / "docs/examples/searchable-pdf"
 MAVEN_STAND_IN = f"""#!/bin/sh
 [ ! -f pom.xml ] || exec '{ROOT}/mvnw' --offline -Dmaven.repo.local='{ROOT}/target/example-repository' \\
   -Dmaven.repo.local.tail="$MAVEN_USER_HOME/repository" "$@"
@@ -148,6 +152,37 @@ def python(page, *machines):
     first.interrupt()
 
 
+def searchable_pdf(page, *machines):
+    first, second, box = map(Terminal, (machines[0], *machines))
+    for terminal in first, box:
+        terminal.do("unset UV_PYTHON; cp $UV_FIND_LINKS/grapevine_*.whl .; mkdir templates")
+    for name, text in re.findall(r"(?ms)Save this as `(\S+)`:\n\n```\w+\n(.*?)^```$", page.text):
+        assert text == (PDF_EXAMPLE / name).read_text(), f"{page.name} and the example differ in {name}"
+        for machine in machines:
+            (machine.home / name).write_text(text)
+
+    def readers_of_an_upload():
+        second.do("url=$(curl -fsS -F pdf=@scan.pdf -o /dev/null -w '%{redirect_url}' 127.0.0.1:5000/documents)")
+        second.do("curl -fsSO $url/searchable.pdf && pypdfium2 extract-text --pages 12 searchable.pdf", "the grapevine")
+        return set(re.findall(r"succeeded<td>(\w+)", second.do("curl -fsS $url | grep '<td>'")))
+
+    page.run(first)
+    box.do(f". {page.script}")
+    page.start(first)
+    page.see(first, "Running on http://127.0.0.1:5000", "The web UI is at http://127.0.0.1:8080/")
+    page.run(second)
+    assert readers_of_an_upload() == {"laptop"}
+    invitation = re.search(r"grapevine-[\w-]{60,}", page.run(second))[0]
+    page.start(box)
+    page.see(box, "Paste the invitation")
+    box.type(invitation)
+    page.see(box, "box is ready as peer")
+    assert readers_of_an_upload() == {"laptop", "box"}
+    box.interrupt()
+    page.run(second)
+    first.interrupt()
+
+
 def follow(name):
     desk, laptop, box = terminals.machines("desk", "laptop", "box")
     desk.user = 0  # Maven reads root's repository.
@@ -173,10 +208,15 @@ def follow(name):
             remote_worker(page, first, second, clone)
         case "python.md":
             python(page, laptop, box)
+        case "searchable-pdf.md":
+            searchable_pdf(page, laptop, box)
     assert not page.steps, f"{name} has a block that did not run:\n{page.steps[0]}"
 
 
-@pytest.mark.parametrize("name", ["service.md", "spring-boot.md", "remote-worker.md", "python.md"])
+@pytest.mark.parametrize("name", ["service.md", "spring-boot.md", "remote-worker.md", "python.md", "searchable-pdf.md"])
 def test_tutorial_works_as_it_is_written(name, users_folder):
     assert JAVA_HOME, "Set JAVA_HOME to a JDK 25."
+    if name == "searchable-pdf.md":
+        download = [sys.executable, "-m", "pip", "--python", PYTHON, "download", "-q", "-d", users_folder / "wheels"]
+        subprocess.run([*download, "-r", PDF_EXAMPLE / "requirements.txt"], check=True)
     namespaces.run(follow, users_folder, name)
