@@ -75,6 +75,9 @@ def python_pool_finishes_its_job(tmp_path):
     do(build)
     do(f"docker tag {TASKS}:1 {TASKS}:2")
     do(up, "liftoff")
+    # The launcher must not build its AOT cache within the memory limit of the tasks.
+    assert "_cache.py" not in do(f"docker top {NAME}-tasks-1", "java")
+    assert not do(f"docker exec {NAME}-tasks-1 find /tmp -name grapevine.jar")
     path = "jobs/" + call(PORTS[0], "jobs", {"type": "countdown", "payload": 45})["id"]
     end = time.monotonic() + 120
     while not any(attempt["progress"] for attempt in call(PORTS[0], path)["attempts"]):

@@ -48,6 +48,15 @@ def lock(path: Path, kind: int) -> int:
     return descriptor
 
 
+def has_memory_limit() -> bool:
+    """Whether this is a container with a limit, where a training run would take the memory of the jobs."""
+    for name in "memory.max", "memory/memory.limit_in_bytes":
+        # For no limit, cgroup v2 has the word "max", and v1 has almost 2 ** 63.
+        with contextlib.suppress(OSError, ValueError):
+            return int(Path("/sys/fs/cgroup", name).read_text()) < 1 << 62
+    return False
+
+
 def jar_options(is_peer: bool) -> list[str]:
     """Returns the options that name the jar. If a peer finds no cache, this also begins to make one."""
     with contextlib.suppress(OSError, RuntimeError, ValueError):
@@ -60,7 +69,7 @@ def jar_options(is_peer: bool) -> list[str]:
                 "-jar",
                 f"{cache}/{JAR.name}",
             ]
-        if is_peer and shutil.disk_usage(cache.parent).free > MIN_FREE_BYTES:
+        if is_peer and not has_memory_limit() and shutil.disk_usage(cache.parent).free > MIN_FREE_BYTES:
             command = [sys.executable, __file__, str(os.getpid())]
             quiet = subprocess.DEVNULL
             subprocess.run(command, stdin=quiet, stdout=quiet, stderr=quiet, check=False)
