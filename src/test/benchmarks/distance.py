@@ -10,11 +10,12 @@
 
 The requester and the Python worker are real processes, but a job only sleeps, and the link is a proxy without packet
 loss. A network namespace keeps the worker from bypassing the proxy, so this needs root and iproute2. It also needs the
-Python client from src/python.
+Python client from src/python, and rabbitmq-server for Celery.
 """
 
 import argparse
 import contextlib
+import functools
 import json
 import os
 import sys
@@ -26,7 +27,7 @@ from typing import NamedTuple
 from grapevine import Client
 
 import figures
-from makespan import Program
+from makespan import Celery, PrefetchingCelery, Program
 from support import http
 from support.links import MBIT, Link
 from support.namespaces import sh
@@ -66,6 +67,14 @@ SCENARIOS = {
     "one-file": Scenario(0.1, 200 * MBIT, 200 * MBIT, jobs=1, seconds=0, payload=200 * MB),
 }
 
+# These run by default. RabbitMQ refuses a message as large as that of one-file.
+TITLES = {
+    "short": "Jobs of 0.1 s\n80 ms away",
+    "photos": "Payloads of 2 MB\n50 Mbit/s down",
+    "vectors": "Results of 200 KB\n10 Mbit/s up",
+    "videos": "30 MB in, 6 MB out\n100 down, 20 up",
+}
+
 TASK = """
 @task(concurrency={scenario.slots})
 def {function}(payload: bytes) -> bytes:
@@ -86,7 +95,7 @@ def isolated_link(stack):
 
 
 def start_peers(link, stack):
-    """Starts a requester, and a worker with a task for each scenario. Returns the requester's HTTP port."""
+    """Starts a requester, and a worker with a task for each scenario. Returns a function that runs jobs."""
     folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
     module, key = folder / "tasks.py", folder / "swarm.key"
     tasks = [TASK.format(function=name.replace("-", "_"), scenario=one) for name, one in SCENARIOS.items()]
@@ -107,52 +116,107 @@ def start_peers(link, stack):
         {"roles": "worker", "network.listen": free_address(), "network.bootstrap": address},
     )
     requester.await_output("is ready as peer")
-    return port
+    client = stack.enter_context(Client(f"http://127.0.0.1:{port}"))
+    return lambda name, payloads: [job.result(PATIENCE) for job in [client.submit(name, one) for one in payloads]]
 
 
-def measure(name, link, port):
-    """Times a scenario from the moment at which its full queue resumes until the client has all results."""
+def celery_task(port):
+    """Pickle keeps bytes as they are, whereas JSON would add a third to them."""
+    import celery
 
-    def set_paused(paused):
-        status, answer = http.call(port, "PUT", f"queues/{name}", {"paused": paused})
-        assert status < 300, answer
+    app = celery.Celery(broker=f"amqp://127.0.0.1:{port}", backend="rpc://")
+    app.conf.update(
+        task_acks_late=True, task_serializer="pickle", result_serializer="pickle", accept_content=["pickle"]
+    )
 
+    @app.task(name="work", shared=False)
+    def work(name, payload):
+        if payload == b"ping":
+            return payload
+        time.sleep(SCENARIOS[name].seconds)
+        return os.urandom(SCENARIOS[name].result)
+
+    return work
+
+
+def start_celery(multiplier, link, stack):
+    """Like start_peers, with a broker, and a worker for each number of slots."""
+    Celery.start_broker(link.port, stack)
+    command = ["ip", "netns", "exec", link.namespace, sys.executable, __file__, "--celery-worker", link.port]
+    for slots in {scenario.slots for scenario in SCENARIOS.values()}:
+        options = [f"--concurrency={slots}", f"--queues={slots}", f"--hostname={slots}"]
+        stack.enter_context(Program(*command, *options, f"--prefetch-multiplier={multiplier}", C_FORCE_ROOT=1))
+    task = celery_task(link.port)
+    stack.callback(task.app.close)
+
+    def run(name, payloads):
+        jobs = [task.apply_async((name, one), queue=str(SCENARIOS[name].slots)) for one in payloads]
+        return [job.get(PATIENCE) for job in jobs]
+
+    return run
+
+
+SYSTEMS = {
+    "gossip": ("Grapevine", start_peers),
+    "celery": (Celery.title, functools.partial(start_celery, Celery.prefetch_multiplier)),
+    "celery-prefetching": (
+        PrefetchingCelery.title,
+        functools.partial(start_celery, PrefetchingCelery.prefetch_multiplier),
+    ),
+}
+
+
+def measure(name, link, run):
+    """Returns the seconds from the first submission until the client has all results."""
     scenario = SCENARIOS[name]
     link.down.configure(scenario.down, scenario.round_trip / 2)
     link.up.configure(scenario.up, scenario.round_trip / 2)
-    with Client(f"http://127.0.0.1:{port}") as client:
-        client.submit(name, b"ping").result(timeout=PATIENCE)
-        set_paused(True)
-        jobs = [client.submit(name, os.urandom(scenario.payload)) for _ in range(scenario.jobs)]
-        began = time.monotonic()
-        set_paused(False)
-        for job in jobs:
-            assert len(job.result(timeout=PATIENCE)) == scenario.result
-        seconds = time.monotonic() - began
-    return {
-        "seconds": seconds,
-        "least_seconds": scenario.least_seconds(),
-        "ratio": seconds / scenario.least_seconds(),
-        "down_mb": link.down.bytes / MB,
-        "up_mb": link.up.bytes / MB,
-    }
+    payloads = [os.urandom(scenario.payload) for _ in range(scenario.jobs)]
+    run(name, [b"ping"])
+    began = time.monotonic()
+    results = run(name, payloads)
+    seconds = time.monotonic() - began
+    assert list(map(len, results)) == [scenario.result] * scenario.jobs
+    return seconds
+
+
+def plot(results, file):
+    figure, axes = figures.subplots(1, len(results), (9, 2.3), sharey=True)
+    for axis, (name, systems) in zip(axes, results.items(), strict=True):
+        seconds = systems | {"Least possible": SCENARIOS[name].least_seconds()}
+        bars = axis.barh(list(seconds), list(seconds.values()), 0.7, color=figures.colours(seconds))
+        bars[-1].set_alpha(0.3)
+        axis.bar_label(bars, fmt="%.1f", padding=3)
+        axis.set_xlim(0, 1.3 * max(seconds.values()))
+        axis.set_title(TITLES.get(name, name), loc="left", fontsize=11)
+    figure.suptitle("Seconds to finish the same jobs on one worker behind a slow link (less is better)")
+    figures.save(figure, file)
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--only", nargs="+", choices=SCENARIOS, default=list(SCENARIOS), help="the scenarios")
+    parser.add_argument("--only", nargs="+", choices=SCENARIOS, default=list(TITLES), help="the scenarios")
+    parser.add_argument("--systems", nargs="+", choices=SYSTEMS, default=list(SYSTEMS))
     parser.add_argument("--json", type=Path, default="target/distance.json", help="default: %(default)s")
+    parser.add_argument("--plot", default="target/distance.svg", help="default: %(default)s")
     options = parser.parse_args()
-    with contextlib.ExitStack() as stack:
-        link = isolated_link(stack)
-        port = start_peers(link, stack)
-        results = {}
-        figures.print_header("Scenario", "Time, s", "Least time, s", "Ratio", "Down, MB", "Up, MB")
-        for name in options.only:
-            results[name] = measure(name, link, port)
-            options.json.write_text(json.dumps(results, indent=2))
-            figures.print_row(name, *(f"{value:.2f}" for value in results[name].values()))
+    results = {name: {} for name in options.only}
+    figures.print_header("Scenario", "System", "Time, s", "Ratio to the least time", "Down, MB", "Up, MB")
+    for title, start in map(SYSTEMS.get, options.systems):
+        with contextlib.ExitStack() as stack:
+            link = isolated_link(stack)
+            run = start(link, stack)
+            for name in options.only:
+                seconds = results[name][title] = measure(name, link, run)
+                options.json.write_text(json.dumps(results, indent=2))
+                row = seconds, seconds / SCENARIOS[name].least_seconds(), link.down.bytes / MB, link.up.bytes / MB
+                figures.print_row(name, title, *(f"{value:.2f}" for value in row))
+    plot(results, options.plot)
 
 
 if __name__ == "__main__":
-    main()
+    match sys.argv[1:]:
+        case ["--celery-worker", port, *options]:
+            celery_task(port).app.worker_main(["worker", "--without-gossip", "--without-mingle", *options])
+        case _:
+            main()

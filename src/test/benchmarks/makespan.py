@@ -209,23 +209,23 @@ class Celery:
     would wait for its visibility timeout.
     """
 
-    title = "Celery"
+    title = "Celery, no prefetching"
+    prefetch_multiplier = 1
 
     def __init__(self, speeds, stack):
-        port = self.start_broker(stack)
+        port = http.free_port()
+        self.start_broker(port, stack)
         self.task = self.define_task(port)
         stack.callback(self.task.app.close)
-        self.workers = [
-            stack.enter_context(Program(sys.executable, __file__, "--celery-worker", port, SPEED=speed))
-            for speed in speeds
-        ]
+        command = [sys.executable, __file__, "--celery-worker", port, self.prefetch_multiplier]
+        self.workers = [stack.enter_context(Program(*command, SPEED=speed)) for speed in speeds]
 
     @staticmethod
-    def start_broker(stack):
+    def start_broker(port, stack):
         # Debian's program on the PATH is a wrapper that uses the folders of the system's own broker.
         server = shutil.which("rabbitmq-server", path=f"/usr/lib/rabbitmq/bin:{os.environ['PATH']}")
         folder = stack.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))
-        port, epmd_port = http.free_port(), http.free_port()
+        epmd_port = http.free_port()
         stack.enter_context(Program("epmd", "-address", "127.0.0.1", "-port", epmd_port))
         broker = Program(
             server,
@@ -241,14 +241,13 @@ class Celery:
             RABBITMQ_ENABLED_PLUGINS_FILE=f"{folder}/plugins",
         )
         stack.enter_context(broker).await_output("completed with")
-        return port
 
     @staticmethod
     def define_task(port):
         import celery
 
         app = celery.Celery(broker=f"amqp://127.0.0.1:{port}", backend="rpc://")
-        app.conf.update(task_acks_late=True, worker_prefetch_multiplier=1, broker_heartbeat=TIMEOUT // 2)
+        app.conf.update(task_acks_late=True, broker_heartbeat=TIMEOUT // 2)
 
         @app.task(name="compute", shared=False)
         def compute(seconds):
@@ -257,9 +256,9 @@ class Celery:
         return compute
 
     @staticmethod
-    def work(port):
+    def work(port, multiplier):
         options = [f"--concurrency={SLOTS}", f"--hostname={os.getpid()}", "--without-gossip", "--without-mingle"]
-        Celery.define_task(port).app.worker_main(["worker", *options])
+        Celery.define_task(port).app.worker_main(["worker", f"--prefetch-multiplier={multiplier}", *options])
 
     def await_workers(self):
         until("the workers answer", lambda: len(self.task.app.control.ping(timeout=0.5)) == len(self.workers))
@@ -269,7 +268,14 @@ class Celery:
             result.get(timeout=300)
 
 
-SYSTEMS = {"gossip": Gossip, "round-robin": RoundRobin, "celery": Celery}
+class PrefetchingCelery(Celery):
+    """Reserves four jobs for each slot, which is Celery's default."""
+
+    title = "Celery, prefetching"
+    prefetch_multiplier = 4
+
+
+SYSTEMS = {"gossip": Gossip, "celery": Celery, "celery-prefetching": PrefetchingCelery, "round-robin": RoundRobin}
 
 
 def measure(scenario, names, jobs):
@@ -298,7 +304,7 @@ def measure(scenario, names, jobs):
 
 def plot(results, file):
     scenarios = results["seconds"]
-    figure, axes = figures.subplots(1, len(scenarios), (9, 2.9), sharey=True)
+    figure, axes = figures.subplots(1, len(scenarios), (9, 3.3), sharey=True)
     longest = max(max(rounds) for systems in scenarios.values() for rounds in systems.values())
     for axis, (name, systems) in zip(axes, scenarios.items(), strict=True):
         for index, (label, offset, alpha) in enumerate([("first round", -0.2, 0.45), ("second round", 0.2, 1)]):
@@ -338,7 +344,7 @@ if __name__ == "__main__":
     match sys.argv[1:]:
         case ["--http-worker", port]:
             ThreadingHTTPServer(("127.0.0.1", int(port)), Machine).serve_forever()
-        case ["--celery-worker", port]:
-            Celery.work(port)
+        case ["--celery-worker", port, multiplier]:
+            Celery.work(port, multiplier)
         case _:
             main()
