@@ -280,7 +280,7 @@ final class Matching {
 
   private Ranked best(JobSpec job, List<Option> open) {
     for (Option one : open) {
-      if (one.worker.id().equals(job.options().preferredWorker())) {
+      if (Objects.equals(one.worker.id(), job.options().preferredWorker())) {
         return new Ranked(one, ChoiceReason.PREFERRED);
       }
     }
