@@ -35,7 +35,7 @@ def take(file):
     session = "session/" + driver("session", capabilities={"alwaysMatch": {"goog:chromeOptions": chrome}})["sessionId"]
     key = (site.folder / "data/access.key").read_text().strip()
     driver(f"{session}/url", url=f"http://127.0.0.1:8080/#login={key}")
-    shows("document.querySelector('main h1')")
+    shows("document.querySelector('.view h1')")
     driver(f"{session}/url", url=f"http://127.0.0.1:8080/#/jobs/{document.job}")
     shows("document.querySelector('.child-timeline canvas')")
     driver(f"{session}/execute/async", script="setTimeout(arguments[0], 3000)", args=[])  # The canvas is drawn later.

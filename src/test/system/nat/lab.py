@@ -112,7 +112,7 @@ class Machine:
     def text(self, path, body=None, wait=PATIENCE):
         key = (self.folder / "data/access.key").read_text().strip()
         post = "" if body is None else f'-H "Content-Type: application/json" -H "Prefer: wait={wait}" --data-binary @-'
-        line = f'curl -sS --fail-with-body --noproxy "*" -H "Authorization: Bearer {key}" {post} 127.0.0.1:8080/api/v1/{path}'
+        line = f'curl -sS --fail-with-body --noproxy "*" -H "Authorization: Bearer {key}" {post} "127.0.0.1:8080/api/v1/{path}"'
         return sh(line, self.name, json.dumps(body))
 
     def invite(self):
