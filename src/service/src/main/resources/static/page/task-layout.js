@@ -28,7 +28,9 @@ const OUTCOMES = { SUCCEEDED: 'succeeded', CANCELLED: 'stopped', HANDED_BACK: 's
  * from this one, and "previous" the reverse.
  */
 export function attemptBars(job) {
-  const bars = (job.attempts ?? []).map(attempt => ({
+  // A busy worker often declines an award, which is neither work nor a failure.
+  const attempts = (job.attempts ?? []).filter(attempt => attempt.end !== 'DECLINED' || attempt.startedAt);
+  const bars = attempts.map(attempt => ({
     key: `${job.id} ${attempt.award}`,
     job,
     attempt,
