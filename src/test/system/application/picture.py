@@ -30,13 +30,16 @@ def take(file):
 
     site.launch("env", "TMPDIR=/tmp", "chromedriver", "--port=9515")
     until("the driver starts", lambda: driver("status"))
-    screen = {"width": 1100, "height": 760, "pixelRatio": 2, "mobile": False, "touch": False}
+    screen = {"width": 1100, "height": 1000, "pixelRatio": 2, "mobile": False, "touch": False}
     chrome = {"args": ["--headless", "--no-sandbox", "--hide-scrollbars"], "mobileEmulation": {"deviceMetrics": screen}}
     session = "session/" + driver("session", capabilities={"alwaysMatch": {"goog:chromeOptions": chrome}})["sessionId"]
-    key = (site.folder / "data/access.key").read_text().strip()
-    driver(f"{session}/url", url=f"http://127.0.0.1:8080/#login={key}")
+    driver(f"{session}/url", url="http://127.0.0.1:8080/" + site.call("session/links", {})["fragment"])
     shows("document.querySelector('.view h1')")
     driver(f"{session}/url", url=f"http://127.0.0.1:8080/#/jobs/{document.job}")
     shows("document.querySelector('.child-timeline canvas')")
     driver(f"{session}/execute/async", script="setTimeout(arguments[0], 3000)", args=[])  # The canvas is drawn later.
-    Path(file).write_bytes(base64.b64decode(driver(f"{session}/screenshot")))
+    bottom = "return document.querySelector('.child-timeline').getBoundingClientRect().bottom"
+    height = driver(f"{session}/execute/sync", script=bottom, args=[]) + 8
+    clip = {"x": 0, "y": 0, "width": screen["width"], "height": height, "scale": 1}
+    shot = driver(f"{session}/goog/cdp/execute", cmd="Page.captureScreenshot", params={"clip": clip})
+    Path(file).write_bytes(base64.b64decode(shot["data"]))
