@@ -4,7 +4,7 @@ openapi: "3.1.0"
 info:
   title: Grapevine
   description: >-
-    Grapevine coordinates work between peers by gossip. Submit a job to any peer: it gossips an offer, the peers that
+    Grapevine coordinates work between peers by gossip. Submit a job to any requester: it gossips an offer, the peers that
     can do the work bid, the best bidder gets the job, another one takes over when it fails, and the outcome is
     broadcast to everyone.
 
