@@ -24,6 +24,7 @@ import java.sql.Statement;
 import java.sql.Timestamp;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -145,7 +146,7 @@ class PostgresJobStoreTest extends SqlJobStoreContract {
         .containsEntry("id", job.job().value())
         .containsEntry("status", "QUEUED")
         .containsEntry("submitter", "ada")
-        .containsEntry("submitted_at", Timestamp.from(job.at()))
+        .containsEntry("submitted_at", Timestamp.from(job.at().truncatedTo(ChronoUnit.MICROS)))
         .containsEntry("finished_at", null);
   }
 
