@@ -277,7 +277,7 @@
           </plugin>
           <plugin>
             <artifactId>maven-javadoc-plugin</artifactId>
-            <configuration><skip>${internal}</skip><doclint>all,-missing</doclint><quiet>true</quiet><detectOfflineLinks>false</detectOfflineLinks></configuration>
+            <configuration><skip>${internal}</skip><release>${java.version}</release><doclint>all,-missing</doclint><quiet>true</quiet><detectOfflineLinks>false</detectOfflineLinks></configuration>
             <executions><execution><goals><goal>jar</goal></goals></execution></executions>
           </plugin>
         </plugins>
