@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 import org.hibernate.validator.constraints.Range;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -66,6 +67,14 @@ record CrawlSubmission(
     }
     if (!settings().startsWith("{")) {
       errors.add("must be an object", "page");
+    } else if (withSettings(it -> it.has("url"))) {
+      errors.add("is set for each page; use urls", "page", "url");
+    }
+  }
+
+  private <T> T withSettings(Function<JsonNode, T> action) {
+    try (var _ = HeapBudget.PARSING.reserve(TREE_COPIES * settings().length())) {
+      return action.apply(JsonBody.VALUES.readTree(settings()));
     }
   }
 
@@ -79,17 +88,13 @@ record CrawlSubmission(
    * @throws ProblemException if the members do not fit together
    */
   Content toPayload() {
-    try (var _ = HeapBudget.PARSING.reserve(TREE_COPIES * settings().length())) {
-      return toPayload(JsonBody.VALUES.readTree(settings()));
-    }
+    return withSettings(this::toPayload);
   }
 
   private Content toPayload(JsonNode members) {
     List<PayloadError> errors = new ArrayList<>();
     CrawlScope reach = requireNonNullElse(scope, CrawlScope.HOST);
-    if (members.has("url")) {
-      errors.add(new PayloadError("/page/url", "is set for each page; use urls"));
-    }
+
     for (String header : members.path("headers").propertyNames()) {
       if (reach != CrawlScope.HOST
           && !WebScrapeHandler.HEADERS_FOR_ALL_SITES.contains(header.toLowerCase(Locale.ROOT))) {

@@ -6,6 +6,7 @@ import jakarta.servlet.http.HttpServletRequest;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -107,10 +108,7 @@ public final class AccessRules implements SmartInitializingSingleton {
     PathContainer path = pathOf(request);
     List<Route> matching = matching(request, path);
     if (!matching.isEmpty()) {
-      return matching.stream()
-          .flatMap(it -> Stream.ofNullable(it.right()))
-          .max(Comparator.naturalOrder())
-          .orElse(null);
+      return strictest(matching);
     }
     if (methodOf(request) != RequestMethod.GET) {
       return Right.ADMIN;
@@ -118,7 +116,19 @@ public final class AccessRules implements SmartInitializingSingleton {
     if (PUBLIC.stream().anyMatch(it -> it.matches(path))) {
       return null;
     }
-    return MONITORING.stream().anyMatch(it -> it.matches(path)) ? Right.METRICS : Right.ADMIN;
+    if (MONITORING.stream().anyMatch(it -> it.matches(path))) {
+      return Right.METRICS;
+    }
+    // A client that may use the path with its other methods gets the 405 that names them.
+    return Objects.requireNonNullElse(
+        strictest(routes.stream().filter(it -> it.path().matches(path)).toList()), Right.ADMIN);
+  }
+
+  private static @Nullable Right strictest(List<Route> routes) {
+    return routes.stream()
+        .flatMap(it -> Stream.ofNullable(it.right()))
+        .max(Comparator.naturalOrder())
+        .orElse(null);
   }
 
   /** Whether a controller has declared this method and path. */
