@@ -38,6 +38,8 @@ public final class SqliteFile {
    */
   private static final int MAX_WAL_PAGES = 10_000;
 
+  private static boolean isLoaded;
+
   private SqliteFile() {}
 
   /**
@@ -120,10 +122,14 @@ public final class SqliteFile {
   private static synchronized void loadLibrary(Path file) throws SQLException {
     boolean isChosen = System.getProperty(LIBRARY_DIRECTORY) != null;
     try {
-      if (!isChosen) {
+      if (!isChosen && !isLoaded) {
         System.setProperty(LIBRARY_DIRECTORY, TemporaryFolders.create().toString());
       }
-      SQLiteJDBCLoader.initialize();
+      isLoaded = SQLiteJDBCLoader.initialize();
+      if (!isChosen) {
+        // The properties belong to the application.
+        System.clearProperty(LIBRARY_DIRECTORY);
+      }
     } catch (Exception refused) {
       requireSupportedPlatform();
       Path beside = file.getParent();
