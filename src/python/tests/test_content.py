@@ -468,3 +468,14 @@ def test_optional_dict_stays_one_argument_when_its_task_gains_a_parameter(tmp_pa
     old = Signature(lambda filters=None: None)
     new = Signature(lambda filters=None, limit=10: (filters, limit))
     assert new.call(old.payload({"limit": 3}), tmp_path)() == ({"limit": 3}, 10)
+
+
+def test_open_file_has_the_same_content_each_time_that_it_is_sent() -> None:
+    file = io.BytesIO(b"head and rest")
+    file.seek(9)
+    assert [b"".join(encode(file)) for _ in range(2)] == [b"rest", b"rest"]
+
+
+def test_folder_of_a_direct_call_ends_with_the_process() -> None:
+    code = "from grapevine import job; (job.folder / 'a').touch(); print(job.folder, end='')"
+    assert not Path(subprocess.check_output([sys.executable, "-c", code], text=True)).exists()

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from grapevine import Client, GrapevineError
+from grapevine import Client, GrapevineError, _local_peer
 from support import PATIENCE, Program
 
 
@@ -40,6 +40,13 @@ def test_last_peer_is_used_unless_others_may_have_named_it(last_peer: Path) -> N
     last_peer.chmod(0o666)
     with pytest.raises(GrapevineError, match="another user may have written"):
         Client().submit("mirror", 1)
+
+
+def test_last_peer_is_forgotten_with_its_folder(tmp_path: Path) -> None:
+    Path("grapevine").mkdir()
+    Path("grapevine/last-peer").touch(0o600)
+    Path("grapevine/last-peer").write_text(str(tmp_path / "deleted/data/access.key"))
+    assert _local_peer.find() is None
 
 
 def test_address_of_a_stopped_peer_is_not_called(peer: Program, last_peer: Path) -> None:

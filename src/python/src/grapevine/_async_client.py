@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import atexit
 import codecs
 import contextlib
-import functools
 import math
 import os
 import shutil
@@ -296,7 +294,7 @@ class AsyncJob(Generic[R]):
             ) from None
 
     async def _result_with_files(self, media_type: str, parent: str | Path | None, deadline: float) -> Any:
-        parent = Path(parent or (running.folder if running.id else _temporary_folder(os.getpid())))
+        parent = Path(parent or running.folder)
         parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         folder = Path(tempfile.mkdtemp(prefix="result-", dir=parent))
         body, kept = Body(media_type, [folder / "content"]), set()
@@ -393,13 +391,6 @@ class AsyncJob(Generic[R]):
 
 def _deadline(timeout: float | None) -> float:
     return math.inf if timeout is None else time.monotonic() + timeout
-
-
-@functools.cache
-def _temporary_folder(pid: int) -> str:
-    folder = tempfile.mkdtemp(prefix="grapevine-")
-    atexit.register(lambda: shutil.rmtree(folder, ignore_errors=True) if os.getpid() == pid else None)
-    return folder
 
 
 def _submission(type: str, payload: Body | None, options: Mapping[str, Any]) -> bytes:

@@ -5,10 +5,12 @@ contains some is a form, which `_forms` describes. Equal values always give equa
 compares those when an idempotency key is used again.
 """
 
+import contextlib
 import dataclasses
 import inspect
 import json
 import mimetypes
+import os
 from collections import deque
 from collections.abc import Iterator, Mapping, Set, ValuesView
 from pathlib import Path, PurePath
@@ -49,6 +51,8 @@ def _read(file: Any) -> FileContent:
     """Reads the rest at once, because the file may be closed before a call is sent or repeated."""
     if inspect.iscoroutinefunction(file.read) or not isinstance(data := file.read(), bytes):
         raise ValueError(f"a {type(file).__name__} cannot be sent; use a blocking file in binary mode")
+    with contextlib.suppress(OSError):  # The file may be sent again, but a pipe cannot go back.
+        file.seek(-len(data), os.SEEK_CUR)
     content = FileContent(data)
     content.name = "file" + suffix_of(str(getattr(file, "filename", None) or getattr(file, "name", "")))
     return content

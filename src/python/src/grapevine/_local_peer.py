@@ -36,7 +36,8 @@ def _data_folder() -> Path | None:
         return key.parent
     state = os.environ.get("XDG_STATE_HOME") or os.path.expanduser("~/.local/state")
     last = Path(state, "grapevine/last-peer")
-    return Path(_read_trusted(last)).parent if os.path.exists(last) else None
+    folder = Path(_read_trusted(last)).parent if os.path.exists(last) else None
+    return folder if folder and folder.exists() else None
 
 
 def _is_locked(file: Path) -> bool:

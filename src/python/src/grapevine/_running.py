@@ -1,8 +1,12 @@
 """Runs one attempt of a task in this process. A worker's slots and `testing.inline` both do it this way."""
 
+import atexit
 import contextlib
 import errno
+import functools
 import inspect
+import os
+import shutil
 import tempfile
 import traceback
 from collections.abc import Awaitable, Callable, Iterator
@@ -39,7 +43,6 @@ class RunningJob:
         # Jobs overlap only within `testing.inline`. A new thread has no context, and gets the latest job.
         self._own: ContextVar[Call] = ContextVar("job")
         self._calls: list[Call] = []
-        self._folder: Path | None = None
         self._progress: tuple[int, str] | None = None
 
     @property
@@ -73,16 +76,25 @@ class RunningJob:
 
     @property
     def folder(self) -> Path:
-        """A folder for this attempt's files, which the worker deletes once it has sent the result."""
+        """A folder for this attempt's files, which the worker deletes once it has sent the result.
+
+        Outside a job it is a temporary folder that lasts until the process ends.
+        """
         if self._call:
             self._call.folder.mkdir(parents=True, exist_ok=True)
             return self._call.folder
-        self._folder = self._folder or Path(tempfile.mkdtemp(prefix="grapevine-"))
-        return self._folder
+        return _temporary_folder(os.getpid())
 
     def progress(self, percent: float, message: str = "") -> None:
         """Reports progress from 0 to 100. It is cheap, because only the latest report is sent."""
         self._progress = int(percent), str(message)[:200]
+
+
+@functools.cache
+def _temporary_folder(pid: int) -> Path:
+    folder = Path(tempfile.mkdtemp(prefix="grapevine-"))
+    atexit.register(lambda: shutil.rmtree(folder, ignore_errors=True) if os.getpid() == pid else None)
+    return folder
 
 
 job = RunningJob()

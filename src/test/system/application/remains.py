@@ -40,7 +40,7 @@ def inventory(hosts):
     """Lists the processes and temporary files, without the random parts of their names."""
     found = []
     for host in hosts:
-        files = [*host.disk.glob("tmp/*"), *host.disk.glob("data/spool*")]
+        files = [*host.disk.glob("tmp/**/*"), *host.disk.glob("data/spool*")]
         for pid, name in host.processes().items():
             found.append(f"the process {name} on {host.name}")
             with contextlib.suppress(OSError):

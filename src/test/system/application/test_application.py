@@ -29,7 +29,7 @@ from support.namespaces import sh
 from support.waiting import spawn, wait_for
 
 PAGES = [5, 7, 9, 14]  # The longest scan is above the size from which content is streamed through the disk.
-DOCUMENTS = "TMPDIR=$PWD PYTHONPATH=example venv/bin/python documents.py"
+DOCUMENTS = "PYTHONPATH=example venv/bin/python documents.py"
 
 
 @pytest.mark.usefixtures("nat_folder")
