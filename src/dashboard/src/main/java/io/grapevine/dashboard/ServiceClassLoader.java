@@ -1,5 +1,6 @@
 package io.grapevine.dashboard;
 
+import io.grapevine.coordination.machine.TemporaryFolders;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URL;
@@ -48,7 +49,7 @@ final class ServiceClassLoader extends URLClassLoader {
   ServiceClassLoader() throws IOException {
     super("grapevine-dashboard", new URL[0], getPlatformClassLoader());
     // Only this user can enter it.
-    directory = Files.createTempDirectory("grapevine-dashboard");
+    directory = TemporaryFolders.create();
   }
 
   void unpack() throws IOException {

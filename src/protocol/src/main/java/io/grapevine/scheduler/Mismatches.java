@@ -15,8 +15,9 @@ import java.util.Optional;
  * the workers of one type have different schemas, so each schema may reject a job once, and that
  * costs no attempt. The job fails when the schemas of all connected workers have rejected it.
  *
- * <p>A worker that has just been lost still counts. Otherwise a short outage of the first upgraded
- * worker would fail the children that it has made with a new parameter.
+ * <p>A worker that has bid for such jobs and has just been lost still counts. Otherwise a short
+ * outage of the first upgraded worker would fail the children that it has made with a new
+ * parameter.
  */
 record Mismatches(AttemptBudget attempts, WorkerRegistry registry) {
   static final Duration LOST_WORKER_GRACE = Duration.ofMinutes(5);

@@ -161,7 +161,7 @@ public class PeerAutoConfiguration {
     return peer.coordination();
   }
 
-  /** Unlike {@link Peer#jobStore}, this reader also has the live jobs. The peer closes it. */
+  /** Unlike {@link Peer#store}, this reader also has the live jobs. The peer closes it. */
   @Bean(destroyMethod = "")
   JobReader grapevineJobReader(Peer peer) {
     return peer.coordination().store();

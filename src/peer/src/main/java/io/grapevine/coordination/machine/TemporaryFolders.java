@@ -33,12 +33,17 @@ public final class TemporaryFolders {
 
   private TemporaryFolders() {}
 
-  /** Creates an empty folder. Its name is short, since the path of a Unix socket must be. */
-  public static synchronized Path create() throws IOException {
+  /** The parent for short-lived folders, which their users create and delete themselves. */
+  public static synchronized Path root() throws IOException {
     if (root == null || Files.notExists(root)) {
       root = createRoot(Path.of(System.getProperty("java.io.tmpdir")));
     }
-    Path folder = root.resolve(Integer.toString(++count));
+    return root;
+  }
+
+  /** Creates an empty folder. Its name is short, since the path of a Unix socket must be. */
+  public static synchronized Path create() throws IOException {
+    Path folder = root().resolve(Integer.toString(++count));
     PrivateFiles.createDirectories(folder);
     folder.toFile().deleteOnExit();
     return folder;

@@ -120,26 +120,36 @@ public final class SqliteFile {
    * that directory forbids execution, as in many containers, it is unpacked beside the database.
    */
   private static synchronized void loadLibrary(Path file) throws SQLException {
-    boolean isChosen = System.getProperty(LIBRARY_DIRECTORY) != null;
+    if (isLoaded) {
+      return;
+    }
+    String chosen = System.getProperty(LIBRARY_DIRECTORY);
     try {
-      if (!isChosen && !isLoaded) {
-        System.setProperty(LIBRARY_DIRECTORY, TemporaryFolders.create().toString());
-      }
-      isLoaded = SQLiteJDBCLoader.initialize();
-      if (!isChosen) {
-        // The properties belong to the application.
-        System.clearProperty(LIBRARY_DIRECTORY);
-      }
-    } catch (Exception refused) {
+      loadLibraryIn(chosen != null ? Path.of(chosen) : TemporaryFolders.create());
+    } catch (IOException | SQLException refused) {
       requireSupportedPlatform();
       Path beside = file.getParent();
-      if (beside == null || isChosen) {
+      if (beside == null || chosen != null) {
         throw new SQLException("the native library of SQLite cannot be loaded", refused);
       }
       LOG.info(
           "The directory for temporary files forbids execution; SQLite is unpacked into {}",
           beside);
-      System.setProperty(LIBRARY_DIRECTORY, beside.toString());
+      loadLibraryIn(beside);
+    } finally {
+      if (chosen == null) {
+        // The properties belong to the application.
+        System.clearProperty(LIBRARY_DIRECTORY);
+      }
+    }
+  }
+
+  private static void loadLibraryIn(Path directory) throws SQLException {
+    System.setProperty(LIBRARY_DIRECTORY, directory.toString());
+    try {
+      isLoaded = SQLiteJDBCLoader.initialize();
+    } catch (Exception refused) {
+      throw new SQLException("SQLite's native library cannot be loaded in " + directory, refused);
     }
   }
 
