@@ -86,7 +86,12 @@ install_python_libraries() {
 install_system_tests() { python3 -m venv target/venv && target/venv/bin/pip install -q -r src/test/system/requirements.txt "$@"; }
 
 # Runs a folder or a file of the system tests: system_test PATH [OPTION...]
-system_test() { target/venv/bin/pytest "src/test/system/$1" "${@:2}"; }
+# The step counts as skipped if pytest has skipped a test.
+system_test() {
+  target/venv/bin/pytest "src/test/system/$1" "${@:2}" 2>&1 | tee target/pytest.log || return
+  skip_reason=$(grep -m 1 '^SKIPPED \[' target/pytest.log)
+  [ -z "$skip_reason" ]
+}
 
 build_wheels() { GRAPEVINE_JAR=from-target python3 -m pip wheel -q --no-deps --wheel-dir target src/python src/python/launcher; }
 
