@@ -925,7 +925,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
           .open()
           .forEach(
               attempt -> registry.started(attempt.worker, attempt.token, attempt.start(now())));
-      search(config.reconnect().grace(), "its requester was restarted");
+      search(config.reconnect().grace(), "the job was recovered from the store");
     } else {
       continueWithoutWorkers(endedLast);
     }

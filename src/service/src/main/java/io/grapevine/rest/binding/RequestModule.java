@@ -135,10 +135,15 @@ final class RequestModule extends SimpleModule {
     @Override
     public WholeNumber createContextual(
         DeserializationContext context, @Nullable BeanProperty member) {
-      if (member != null && member.getAnnotation(Range.class) instanceof Range range) {
+      if (member == null) {
+        return this;
+      }
+      Range range = member.getAnnotation(Range.class);
+      if (range != null) {
         return new WholeNumber("from " + range.min() + " to " + range.max());
       }
-      return member != null && member.getAnnotation(Min.class) instanceof Min min
+      Min min = member.getAnnotation(Min.class);
+      return min != null
           ? new WholeNumber("from " + min.value() + " to " + Integer.MAX_VALUE)
           : this;
     }
