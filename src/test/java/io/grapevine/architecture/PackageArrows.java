@@ -121,8 +121,8 @@ class PackageArrows {
 
   /** The service is on its class path only while it is compiled. */
   @ArchTest
-  static final ArchRule dashboardSeesOnlyTheSettings =
-      only("dashboard", "starter.settings", "org.springframework");
+  static final ArchRule dashboardSeesOnlyTheSettingsAndTheMachine =
+      only("dashboard", "starter.settings", "coordination.machine", "org.springframework");
 
   @ArchTest static final ArchRule ledgerSeesJob = only("ledger", "job", "libp2p.peer");
 
