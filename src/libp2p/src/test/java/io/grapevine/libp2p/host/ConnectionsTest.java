@@ -313,8 +313,14 @@ class ConnectionsTest {
       await().until(() -> observer.refusals(HostRefusal.HANDSHAKE_FAILED) >= 8);
 
       Host client = hosts.start();
-      await().ignoreExceptions().until(() -> connects(client, server));
-      assertThat(Hosts.echo(client, server, new byte[] {7})).containsExactly(7);
+      // The client finishes its handshake first, so the server's short deadline may still end it.
+      await()
+          .ignoreExceptions()
+          .untilAsserted(
+              () -> {
+                Hosts.connect(client, server);
+                assertThat(Hosts.echo(client, server, new byte[] {7})).containsExactly(7);
+              });
     } finally {
       for (Socket socket : silent) {
         socket.close();
@@ -350,11 +356,6 @@ class ConnectionsTest {
               });
       assertThat(sent).hasValueLessThan(bytes.length - 1);
     }
-  }
-
-  private static boolean connects(Host from, Host to) throws IOException {
-    Hosts.connect(from, to);
-    return true;
   }
 
   /** Something that fails. */
