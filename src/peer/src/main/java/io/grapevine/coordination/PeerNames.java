@@ -30,6 +30,9 @@ public final class PeerNames {
   /** The known peers, with the least recently announced one first. */
   private final LinkedHashMap<PeerId, Known> names = new LinkedHashMap<>();
 
+  /** The names of the peers that have departed last, for the histories of their jobs. */
+  private final LinkedHashMap<PeerId, String> departed = new LinkedHashMap<>();
+
   /** How many announced peers have each name. */
   private final Map<String, Integer> counts = new HashMap<>();
 
@@ -85,7 +88,8 @@ public final class PeerNames {
 
   /** The latest name of a peer; empty if it is unknown. */
   public synchronized Optional<String> find(PeerId peer) {
-    return Optional.ofNullable(names.get(peer)).map(Known::name);
+    Known known = names.get(peer);
+    return Optional.ofNullable(known == null ? departed.get(peer) : known.name());
   }
 
   /** When a peer last announced itself, maybe before the start; empty if that is unknown. */
@@ -157,8 +161,16 @@ public final class PeerNames {
     }
   }
 
-  /** Forgets a peer that will not come back. */
-  public synchronized void remove(PeerId peer) {
+  /** Forgets a peer that will not come back. Only {@link #find} still knows it, until a restart. */
+  public synchronized void departed(PeerId peer) {
+    find(peer).ifPresent(name -> departed.putLast(peer, name));
+    if (departed.size() > MAX_SIZE) {
+      departed.pollFirstEntry();
+    }
+    remove(peer);
+  }
+
+  private void remove(PeerId peer) {
     if (forget(peer) != null) {
       archive.remove(peer);
     }

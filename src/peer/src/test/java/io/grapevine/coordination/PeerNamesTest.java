@@ -86,6 +86,18 @@ class PeerNamesTest {
     assertThat(kept.names).hasSize(PeerNames.MAX_SIZE).doesNotContainKey(peer(1));
   }
 
+  @Test
+  void departedPeerIsStillNamedButIsNeitherListedNorStored() {
+    for (int number = 1; number <= PeerNames.MAX_SIZE + 1; number++) {
+      names.heard(peer(number), "pod", null);
+      names.departed(peer(number));
+    }
+    assertThat(names.find(peer(1))).isEmpty();
+    assertThat(names.find(peer(2))).contains("pod");
+    assertThat(names.bearers("pod")).isEmpty();
+    assertThat(kept.names).containsOnlyKeys(peer(0));
+  }
+
   /** A store in memory. */
   private static final class Kept implements PeerNames.Archive {
     private final Map<PeerId, PeerNames.Entry> names = new LinkedHashMap<>();

@@ -339,7 +339,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
         poolMachines.forgetAbsent(
             peer -> exchanges.stream().anyMatch(it -> it.host().isConnected(peer)),
             clock.instant())) {
-      Optional.ofNullable(names).ifPresent(known -> known.remove(gone));
+      Optional.ofNullable(names).ifPresent(known -> known.departed(gone));
     }
   }
 
