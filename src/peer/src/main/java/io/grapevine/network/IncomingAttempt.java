@@ -95,6 +95,11 @@ final class IncomingAttempt implements WorkStream.Receiver {
 
   private volatile boolean confirmed;
 
+  // When a cut link returns, several presentations of the award may arrive at once. The core
+  // answers each, and all answers come to the latest channel, which must send only the first.
+  private boolean hasSentConfirmation;
+  private boolean hasSentResult;
+
   /** Whether the worker has reported a failure, in which case no acknowledgement follows. */
   private volatile boolean failed;
 
@@ -258,6 +263,10 @@ final class IncomingAttempt implements WorkStream.Receiver {
   }
 
   void confirm(boolean needsPayload) {
+    if (hasSentConfirmation) {
+      return;
+    }
+    hasSentConfirmation = true;
     synchronized (logLock) {
       confirmed = true;
       channel.send(new WorkMessage.Confirmation(!needsPayload, restOfPayload.offset()));
@@ -351,9 +360,10 @@ final class IncomingAttempt implements WorkStream.Receiver {
    * signs the receipt.
    */
   void sendResult(WorkerEffect.SendResult done) {
-    if (!confirmed) {
+    if (!confirmed || hasSentResult) {
       return;
     }
+    hasSentResult = true;
     flushLog(true);
     Content whole = done.result();
     Content result =
