@@ -279,7 +279,7 @@ public final class JobLog implements CoordinationListener {
             .log(
                 "job {} fails over from {} ({}{}) to {}, award {}",
                 award.job(),
-                worker == null ? "its worker before the restart" : names.label(worker),
+                worker == null ? "its earlier worker" : names.label(worker),
                 lastEnd.end(),
                 isLive || lastEnd.detail().isEmpty() ? "" : ": " + printable(lastEnd.detail()),
                 names.label(award.worker()),

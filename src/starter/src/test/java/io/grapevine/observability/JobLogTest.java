@@ -181,8 +181,7 @@ class JobLogTest {
 
     assertThat(texts())
         .containsExactly(
-            "WARN job %s fails over from its worker before the restart (CONNECTION_LOST) to"
-                    .formatted(job.id())
+            "WARN job %s fails over from its earlier worker (CONNECTION_LOST) to".formatted(job.id())
                 + " %s, award 2".formatted(Peers.numbered(2).toShortString()));
   }
 

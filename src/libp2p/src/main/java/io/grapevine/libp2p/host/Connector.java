@@ -233,7 +233,7 @@ final class Connector implements ConnectionListener {
       if (!policy.permits(peer, address, ip)) {
         last =
             new DialException(
-                Reason.LIMIT, address + " was stated by others, too often or out of scope");
+                Reason.LIMIT, address + " is in another network, or has failed too often");
         continue;
       }
       try {

@@ -3,6 +3,7 @@ package io.grapevine.storage.sql;
 import io.grapevine.coordination.StoreFault;
 import java.net.UnknownHostException;
 import java.sql.SQLException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The store failed. The message is a sentence for an operator. */
@@ -38,7 +39,8 @@ public final class StoreException extends RuntimeException {
     for (Throwable next = cause.getCause(); next != null; next = cause.getCause()) {
       cause = next;
     }
-    String reason = String.valueOf(cause.getMessage()).strip().replaceAll("\\s+", " ");
+    String message = Objects.requireNonNullElse(cause.getMessage(), cause.toString());
+    String reason = message.strip().replaceAll("\\s+", " ");
     if (cause instanceof UnknownHostException) {
       // This exception's message is only the host name.
       reason = "there is no host " + reason;
