@@ -2,20 +2,24 @@ package io.grapevine.network;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobId;
 import io.grapevine.job.LogPiece;
 import io.grapevine.job.Progress;
+import io.grapevine.job.Usage;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.worker.Assignment;
+import io.grapevine.worker.WorkerEffect;
 import io.grapevine.worker.WorkerEvent;
 import java.io.IOException;
 import java.time.Duration;
@@ -82,6 +86,27 @@ class ReattachmentTest {
     assertThat(second.read()).isInstanceOf(WorkMessage.Confirmation.class);
     attempts.with(assignment, attempt -> attempt.sendHeartbeat(new Progress(2, "")));
     assertThat(second.read()).isEqualTo(new WorkMessage.Progressed(new Progress(2, "")));
+  }
+
+  @Test
+  void awardsThatArriveTogetherGetOneConfirmationAndOneResult() throws Exception {
+    award();
+    events.nextOfWorker();
+    RawWorkStream second = award();
+    events.nextOfWorker();
+    Content empty = Content.of("text/plain", new byte[0]);
+    Usage usage = new Usage(Duration.ZERO, 0, 0);
+    var result = new WorkerEffect.SendResult(assignment, empty, usage, Duration.ZERO);
+
+    for (int answer = 0; answer < 2; answer++) {
+      attempts.with(assignment, attempt -> attempt.confirm(false));
+      attempts.with(assignment, attempt -> attempt.sendResult(result));
+    }
+
+    assertThat(second.read()).isInstanceOf(WorkMessage.Confirmation.class);
+    assertThat(second.read()).isInstanceOf(WorkMessage.Result.class);
+    attempts.close(System.nanoTime() + Duration.ofSeconds(5).toNanos());
+    assertThatThrownBy(second::read).isInstanceOf(IOException.class);
   }
 
   @Test

@@ -181,7 +181,8 @@ class JobLogTest {
 
     assertThat(texts())
         .containsExactly(
-            "WARN job %s fails over from its earlier worker (CONNECTION_LOST) to".formatted(job.id())
+            "WARN job %s fails over from its earlier worker (CONNECTION_LOST) to"
+                    .formatted(job.id())
                 + " %s, award 2".formatted(Peers.numbered(2).toShortString()));
   }
 

@@ -2,6 +2,7 @@ package io.grapevine.storage.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.EOFException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
 import java.sql.BatchUpdateException;
@@ -50,6 +51,12 @@ class DialectTest {
     assertThat(server(outer))
         .contains(": FATAL: terminating connection at once. Check")
         .doesNotContain("UPDATE");
+  }
+
+  @Test
+  void reasonWithoutAMessageIsTheKindOfError() {
+    assertThat(StoreException.reason(new SQLException("I/O error", new EOFException())))
+        .isEqualTo("java.io.EOFException.");
   }
 
   @Test
