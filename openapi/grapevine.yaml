@@ -3712,7 +3712,7 @@ components:
       description: At most so many attempts and items of batches are awarded in any period of this length. Each starts a moment later.
       properties:
         jobs: {type: integer, format: int32, minimum: 1, maximum: 1000000000}
-        per: {type: string, description: A duration from 0.1 seconds to 366 days., examples: [1m]}
+        per: {$ref: "#/components/schemas/TimeLimit", description: A duration from 0.1 seconds to 366 days., examples: [1m]}
       required: [jobs, per]
 
     LabelPair:

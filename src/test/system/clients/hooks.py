@@ -6,6 +6,7 @@ import schemathesis
 from schemathesis.specs.openapi.checks import positive_data_acceptance
 
 schemathesis.serializer.alias("application/x-ndjson", "text/plain")
+schemathesis.serializer.alias("application/vnd.grapevine.children", "text/plain")
 
 # A request that fits the contract must be accepted, unless the answer gives one of these reasons.
 BEYOND_SCHEMAS = re.compile(
@@ -24,6 +25,7 @@ BEYOND_SCHEMAS = re.compile(
             r"since the schedule decides when the job runs",
             r"needs a concurrencyKey",
             r"which a duplicate would lose",
+            r"Send either the types of a worker",
             r"or another filter must be in the query",
             # A pattern sets no bound on a duration or a time, and says nothing of the JSON in a parameter.
             r"must be at most ten years ahead",
