@@ -365,18 +365,25 @@ final class Parent {
 
   /**
    * Commits with a further entry of the parent's own history. The job is claimed only within that
-   * transaction.
+   * transaction, and only after the other writes of its group have read. A comparison of the {@link
+   * Claims} would otherwise take it for a forgotten job, and continue it after its end.
    */
   private void record(JobEvent event, @Nullable Content result) {
     var _ = job.add(event, result);
     UnfinishedJob.Change change = job.change();
     writes.add(
         batch -> {
-          batch.execute(sql("claim_parent"), context.self().toString(), id());
+          batch.gather(this::claim, spec.id());
           context.storage().jobs().update(batch, change);
         });
     commit();
     var _ = job.written(change);
+  }
+
+  private void claim(WriteBatch batch, List<JobId> parents) throws SQLException {
+    for (JobId parent : parents) {
+      batch.execute(sql("claim_parent"), context.self().toString(), Columns.id(parent));
+    }
   }
 
   // Making children

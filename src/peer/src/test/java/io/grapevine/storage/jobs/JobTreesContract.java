@@ -43,6 +43,7 @@ import io.grapevine.network.Networks;
 import io.grapevine.network.TestPeer;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.storage.sql.Write;
 import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
@@ -149,6 +150,28 @@ abstract class JobTreesContract {
     assertThat(store.list(StoredJobs.query(new JobQuery.Scope.Jobs())).jobs())
         .extracting(Job::id)
         .containsExactly(parent);
+  }
+
+  @Test
+  void parentNeverLooksClaimedToTheWritesThatShareItsTransaction() {
+    List<JobId> parents = Stream.generate(() -> waiting(split(echoes(1)))).limit(10).toList();
+    Set<JobId> claimed = ConcurrentHashMap.newKeySet();
+    keepReading(tables().sql("own_jobs"), claimed);
+
+    tend();
+
+    parents.forEach(parent -> assertResult(parent, "[1]"));
+    assertThat(claimed).doesNotContainAnyElementsOf(parents);
+  }
+
+  /** Runs the query in every transaction of the writer, behind the writes that came meanwhile. */
+  private void keepReading(String query, Set<JobId> found) {
+    Write read =
+        batch -> {
+          found.addAll(batch.query(query, JobTables::id, peer.id().toString()));
+          batch.afterRows(_ -> keepReading(query, found));
+        };
+    var _ = database.writer().submit(read);
   }
 
   @Test
