@@ -8,12 +8,12 @@ import contextlib
 import os
 import random
 import signal
+import tempfile
 import time
 from datetime import datetime
 from pathlib import Path
 
 from application.deployment import PATIENCE, host_of
-from support.namespaces import sh
 from support.waiting import until
 
 ROUND_SECONDS = 120
@@ -80,11 +80,15 @@ class Faults:
         return mark_on(worker, began, lambda it: has_failed(it) or moment(it["endedAt"]) > began + seconds)
 
     def fill_disk(self, seconds, worker):
-        with self._reading([worker]):
-            began = time.time()
-            sh(f"cat /dev/zero >{worker.disk}/filler || true")
-        time.sleep(seconds)
-        (worker.disk / "filler").unlink()
+        """The disk stays full, although the worker deletes the files of earlier jobs meanwhile."""
+        with tempfile.TemporaryFile(dir=worker.disk, buffering=0) as filler:
+            with self._reading([worker]):
+                began = time.time()
+                fill(filler)
+            end = time.time() + seconds
+            while time.time() < end:
+                fill(filler)
+                time.sleep(0.005)
         return mark_on(worker, began, has_failed)
 
     def kill_all_processes(self, worker):
@@ -159,6 +163,12 @@ def suspend(pid):
                 time.sleep(0.005)
             return state() == "T"
     return False
+
+
+def fill(file):
+    with contextlib.suppress(OSError):  # The disk is full.
+        while True:
+            file.write(bytes(1 << 18))
 
 
 def send(pid, number):
