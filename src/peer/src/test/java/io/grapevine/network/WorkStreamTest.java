@@ -224,7 +224,7 @@ class WorkStreamTest {
     attempts.with(assignment(1), attempt -> attempt.confirm(true));
     await().until(writes::hasQueuedThreads);
     for (int i = 0; i < 10_000; i++) {
-      attempts.with(assignment(1), attempt -> attempt.confirm(true));
+      attempts.with(assignment(1), attempt -> attempt.sendHeartbeat(new Progress(1, "")));
     }
     writes.release(1_000);
 
