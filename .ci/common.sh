@@ -3,7 +3,8 @@
 # As root they install the programs that the checks need.
 source .ci/tools.sh
 image=grapevine:ci
-failed=() skipped=()
+logs=target
+failed=() skipped=() omitted=()
 # Go's own installer and install_helm use these folders. A Go from 1.21 on then fetches the release that go.mod names.
 export PATH=$PATH:/usr/local/go/bin:$HOME/.local/bin GOTOOLCHAIN=auto
 
@@ -43,6 +44,13 @@ step() {
     failed+=("$name")
     echo "==> $name: FAILED after $((SECONDS - began)) s"
   fi
+}
+
+# Skips the current step unless the command succeeds: needs WHAT COMMAND...
+needs() {
+  local what=$1
+  shift
+  "$@" >/dev/null 2>&1 || { skip_reason="it needs $what" && return 1; }
 }
 
 # Most scripts start the jar with the java of JAVA_HOME or of the path.
@@ -85,13 +93,18 @@ install_python_libraries() {
 # The system tests are a pytest project: src/test/system/README.md. Further arguments go to pip.
 install_system_tests() { python3 -m venv target/venv && target/venv/bin/pip install -q -r src/test/system/requirements.txt "$@"; }
 
-# Runs a folder or a file of the system tests: system_test PATH [OPTION...]
-# The step counts as skipped if pytest has skipped a test.
-system_test() {
-  target/venv/bin/pytest "src/test/system/$1" "${@:2}" 2>&1 | tee target/pytest.log || return
-  skip_reason=$(grep -m 1 '^SKIPPED \[' target/pytest.log)
+# Runs a script of the current step. The step counts as skipped if pytest has skipped a test, or if nothing has passed.
+# Some scripts leave out an optional part of their work and say so; the verdict repeats that.
+logged() {
+  local line log=$logs/$name.log
+  "$@" 2>&1 | tee "$log" || return
+  while read -r line; do omitted+=("$name: $line"); done < <(grep -E 'SKIPPED(:| [a-z])|: skipped,' "$log")
+  skip_reason=$(grep -m 1 -E '^SKIPPED \[|^0 passed' "$log")
   [ -z "$skip_reason" ]
 }
+
+# Runs a folder or a file of the system tests: system_test PATH [OPTION...]
+system_test() { needs "Python with venv" test -x target/venv/bin/pytest && logged target/venv/bin/pytest "src/test/system/$1" "${@:2}"; }
 
 build_wheels() { GRAPEVINE_JAR=from-target python3 -m pip wheel -q --no-deps --wheel-dir target src/python src/python/launcher; }
 
@@ -117,6 +130,8 @@ repeat_errors() {
 }
 
 print_verdict() {
+  if [ ${#omitted[@]} -gt 0 ]; then printf 'LEFT OUT of %s\n' "${omitted[@]}"; fi
+  if [ ${#skipped[@]} -gt 0 ]; then printf 'SKIPPED %s\n' "${skipped[@]}"; fi
   if [ ${#failed[@]} -gt 0 ]; then
     echo "FAILED after $SECONDS s: ${failed[*]}"
   elif [ ${#skipped[@]} -gt 0 ]; then
