@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * for use by many threads.
  */
 public final class PeerNames {
-  /** Most names that are kept. The peer that has been silent longest is removed first. */
+  /** Most peers that are known, and most departed ones besides. The one that has been silent longest is removed first. */
   public static final int MAX_SIZE = 10_000;
 
   /** How often a peer's last-seen time is persisted, and so how stale it can be after a crash. */
@@ -30,7 +30,7 @@ public final class PeerNames {
   /** The known peers, with the least recently announced one first. */
   private final LinkedHashMap<PeerId, Known> names = new LinkedHashMap<>();
 
-  /** The names of the peers that have departed last, for the histories of their jobs. */
+  /** The names of departed peers, for the histories of their jobs. They are kept apart, so that the many machines of a pool cannot displace a member that is off. */
   private final LinkedHashMap<PeerId, String> departed = new LinkedHashMap<>();
 
   /** How many announced peers have each name. */
@@ -50,8 +50,9 @@ public final class PeerNames {
    * What is stored of a peer.
    *
    * @param lastSeen when its latest announcement came; null if that is unknown
+   * @param hasDeparted whether the peer is not expected back
    */
-  public record Entry(String name, @Nullable Instant lastSeen) {}
+  public record Entry(String name, @Nullable Instant lastSeen, boolean hasDeparted) {}
 
   /**
    * Port: stores names over restarts. Must not block for long. A name that it cannot store is lost.
@@ -77,8 +78,16 @@ public final class PeerNames {
     this.self = self;
     this.own = own;
     this.archive = archive;
-    archive.load().forEach((peer, entry) -> names.put(peer, new Known(entry, entry, false)));
+    archive.load().forEach(this::restore);
     heard(self, own, null);
+  }
+
+  private void restore(PeerId peer, Entry entry) {
+    if (entry.hasDeparted()) {
+      addDeparted(peer, entry.name());
+    } else {
+      names.put(peer, new Known(entry, entry, false));
+    }
   }
 
   /** The name of this peer. */
@@ -145,9 +154,10 @@ public final class PeerNames {
     if (name.isEmpty()) {
       return;
     }
+    departed.remove(peer);
     Known before = forget(peer);
-    Entry latest = new Entry(name, peer.equals(self) ? null : at);
-    Entry stored = before == null ? new Entry("", null) : before.stored();
+    Entry latest = new Entry(name, peer.equals(self) ? null : at, false);
+    Entry stored = before == null ? new Entry("", null, false) : before.stored();
     names.put(peer, new Known(latest, stored, true));
     counts.merge(name, 1, Integer::sum);
     if (!stored.name().equals(name) || isLater(latest.lastSeen(), stored.lastSeen())) {
@@ -161,13 +171,20 @@ public final class PeerNames {
     }
   }
 
-  /** Forgets a peer that will not come back. Only {@link #find} still knows it, until a restart. */
+  /** Notes that a peer is not expected back. Only {@link #find} still knows it. */
   public synchronized void departed(PeerId peer) {
-    find(peer).ifPresent(name -> departed.putLast(peer, name));
-    if (departed.size() > MAX_SIZE) {
-      departed.pollFirstEntry();
+    Known known = forget(peer);
+    if (known != null) {
+      archive.keep(peer, new Entry(known.name(), known.latest().lastSeen(), true));
+      addDeparted(peer, known.name());
     }
-    remove(peer);
+  }
+
+  private void addDeparted(PeerId peer, String name) {
+    departed.put(peer, name);
+    if (departed.size() > MAX_SIZE) {
+      archive.remove(departed.pollFirstEntry().getKey());
+    }
   }
 
   private void remove(PeerId peer) {

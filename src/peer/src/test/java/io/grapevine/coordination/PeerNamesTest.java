@@ -87,7 +87,8 @@ class PeerNamesTest {
   }
 
   @Test
-  void departedPeerIsStillNamedButIsNeitherListedNorStored() {
+  void departedPeersAreStillNamedAndDisplaceOnlyEachOther() {
+    names.heard(peer(2 * PeerNames.MAX_SIZE), "laptop", null);
     for (int number = 1; number <= PeerNames.MAX_SIZE + 1; number++) {
       names.heard(peer(number), "pod", null);
       names.departed(peer(number));
@@ -95,7 +96,17 @@ class PeerNamesTest {
     assertThat(names.find(peer(1))).isEmpty();
     assertThat(names.find(peer(2))).contains("pod");
     assertThat(names.bearers("pod")).isEmpty();
-    assertThat(kept.names).containsOnlyKeys(peer(0));
+    assertThat(names.bearers("laptop")).hasSize(1);
+    assertThat(kept.names).hasSize(PeerNames.MAX_SIZE + 2).doesNotContainKey(peer(1));
+  }
+
+  @Test
+  void departedPeerThatComesBackIsListedAgain() {
+    names.heard(peer(1), "pod", null);
+    names.departed(peer(1));
+    names.heard(peer(1), "pod", null);
+
+    assertThat(new PeerNames(peer(0), "me", kept).bearers("pod")).containsExactly(peer(1));
   }
 
   /** A store in memory. */

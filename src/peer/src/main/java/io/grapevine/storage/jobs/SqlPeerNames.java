@@ -7,7 +7,8 @@ import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.StoreException;
 import java.time.Instant;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
 import java.util.Map;
 import org.springframework.dao.DataAccessException;
 
@@ -26,16 +27,16 @@ public final class SqlPeerNames implements PeerNames.Archive {
    */
   @Override
   public Map<PeerId, Entry> load() {
-    Map<PeerId, Entry> names = new HashMap<>();
+    SequencedMap<PeerId, Entry> names = new LinkedHashMap<>();
     try {
       database
           .reads()
-          .sql("SELECT peer, name, last_seen FROM peer_names LIMIT " + PeerNames.MAX_SIZE)
+          .sql("SELECT peer, name, last_seen, departed FROM peer_names" + " ORDER BY departed, last_seen DESC LIMIT ?").param(2 * PeerNames.MAX_SIZE)
           .query(
               row -> {
                 long millis = row.getLong(3);
                 Instant seen = millis == 0 ? null : Instant.ofEpochMilli(millis);
-                names.put(Columns.peer(row.getString(1)), new Entry(row.getString(2), seen));
+                names.putFirst(Columns.peer(row.getString(1)), new Entry(row.getString(2), seen, row.getBoolean(4)));
               });
       return names;
     } catch (DataAccessException broken) {
@@ -47,11 +48,10 @@ public final class SqlPeerNames implements PeerNames.Archive {
   @Override
   public void keep(PeerId peer, Entry entry) {
     write(
-        "INSERT INTO peer_names (peer, name, last_seen) VALUES (?, ?, ?) ON CONFLICT (peer) DO"
-            + " UPDATE SET name = excluded.name, last_seen = excluded.last_seen",
+        "INSERT INTO peer_names (peer, name, last_seen, departed) VALUES (?, ?, ?, ?)" + " ON CONFLICT (peer) DO UPDATE SET name = excluded.name," + " last_seen = excluded.last_seen, departed = excluded.departed",
         peer.toString(),
         entry.name(),
-        entry.lastSeen() == null ? 0L : entry.lastSeen().toEpochMilli());
+        entry.lastSeen() == null ? 0L : entry.lastSeen().toEpochMilli(), entry.hasDeparted() ? 1 : 0);
   }
 
   @Override

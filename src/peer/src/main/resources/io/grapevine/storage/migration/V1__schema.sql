@@ -375,9 +375,10 @@ CREATE TABLE ledger_totals (
 
 -- The names that peers give themselves. They are for people to read, and prove nothing.
 CREATE TABLE peer_names (
-  peer      TEXT   NOT NULL PRIMARY KEY,
-  name      TEXT   NOT NULL,
-  last_seen BIGINT NOT NULL -- its latest announcement, in milliseconds since 1970; 0 if that is unknown
+  peer      TEXT    NOT NULL PRIMARY KEY,
+  name      TEXT    NOT NULL,
+  last_seen BIGINT  NOT NULL, -- its latest announcement, in milliseconds since 1970; 0 if that is unknown
+  departed  INTEGER NOT NULL  -- 1 for a machine that has left its pool
 ) ${clustered};
 
 -- only: postgresql

@@ -156,6 +156,30 @@ abstract class DatabaseContract {
     assertThat(restarted.lastSeen(peer(2))).contains(seen);
   }
 
+  @Test
+  void nameOfADepartedPeerIsKeptButThePeerIsNotListed() {
+    PeerNames names = new PeerNames(peer(1), "me", new SqlPeerNames(database));
+    names.heard(peer(2), "pod", null);
+    names.departed(peer(2));
+    database.writer().submit(key("behind them")).join();
+
+    PeerNames restarted = new PeerNames(peer(1), "me", new SqlPeerNames(database));
+    assertThat(restarted.find(peer(2))).contains("pod");
+    assertThat(restarted.peers()).containsExactly(peer(1));
+  }
+
+  @Test
+  void namesOfPeersAreLoadedWithTheOldestFirst() {
+    SqlPeerNames archive = new SqlPeerNames(database);
+    PeerNames names = new PeerNames(peer(1), "me", archive);
+    for (int number : List.of(4, 2, 5, 3)) {
+      names.heard(peer(number), "pod", Instant.ofEpochSecond(10 - number));
+    }
+    database.writer().submit(key("behind them")).join();
+
+    assertThat(archive.load().keySet()).containsExactly(peer(1), peer(5), peer(4), peer(3), peer(2));
+  }
+
   private static PeerId peer(int number) {
     return PeerId.ofPublicKey(ByteBuffer.allocate(36).putInt(32, number).array());
   }

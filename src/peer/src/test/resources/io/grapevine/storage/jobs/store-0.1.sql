@@ -10,7 +10,7 @@ CREATE TABLE content_users ( content BLOB NOT NULL, job BLOB NOT NULL, PRIMARY K
 CREATE TABLE fan_outs ( job BLOB NOT NULL PRIMARY KEY, root BLOB NOT NULL, depth INTEGER NOT NULL, requester TEXT NOT NULL, version BIGINT NOT NULL DEFAULT 0, wake_at BIGINT, stopping INTEGER NOT NULL DEFAULT 0, reusable INTEGER NOT NULL DEFAULT 0, tree_jobs BIGINT NOT NULL DEFAULT 0, tree_bytes BIGINT NOT NULL DEFAULT 0, state TEXT NOT NULL DEFAULT '{}' );
 INSERT INTO "fan_outs" VALUES(X'0000000000007000800000000000000A',X'0000000000007000800000000000000A',1,'12CyoMSHDH3yWgFpJqFoMocJ3SdcK8StRBWjqtzJuiURfvQzTkMm',4,1893456060000000000,0,0,2,58,'{"bytes":1028,"cancelledUpTo":0,"failed":0,"firstFailed":null,"hasLastStep":false,"hasLastStepEnded":false,"hasRealFailure":false,"hasSecrets":false,"isChecked":true,"lastStep":null,"leftOut":{},"listed":2,"made":2,"offset":58,"reusesChildren":false,"sequence":1,"stop":null,"succeeded":1,"total":2}');
 CREATE TABLE grapevine_migrations (module TEXT NOT NULL, version INTEGER NOT NULL, oldest INTEGER NOT NULL, checksum TEXT NOT NULL, applied_by TEXT NOT NULL, PRIMARY KEY (module, version));
-INSERT INTO "grapevine_migrations" VALUES('storage',1,1,'0c5af8d0b38fe492a9908b24c39582bec78dacae6cb859ead73dae37ddf92bad','development');
+INSERT INTO "grapevine_migrations" VALUES('storage',1,1,'d693f9a2aebcbcb4e961eaa0b90d9e7edada08b7581d31f6030394faf839330e','development');
 CREATE TABLE job_arrivals ( job BLOB NOT NULL PRIMARY KEY, key_name TEXT, fingerprint BLOB, concurrency_key TEXT, tried_at BIGINT NOT NULL ) WITHOUT ROWID;
 CREATE TABLE job_keys ( name TEXT NOT NULL PRIMARY KEY, fingerprint BLOB NOT NULL, job BLOB NOT NULL, client TEXT NOT NULL, submitted_at BIGINT NOT NULL, outcome TEXT, finished_at BIGINT ) WITHOUT ROWID;
 INSERT INTO "job_keys" VALUES('3 ada order-7',X'5427634F7F7E42D36E981C06F5834139593183FD322D030C641CA5E55431E542',X'00000000000070008000000000000006','ada',1893456000000000000,NULL,NULL);
@@ -61,7 +61,7 @@ CREATE TABLE ledger_jobs ( scope BIGINT NOT NULL, job BLOB NOT NULL, envelope BI
 CREATE TABLE ledger_totals ( role TEXT NOT NULL, peer TEXT NOT NULL, jobs BIGINT NOT NULL, run_time BIGINT NOT NULL, payload_bytes BIGINT NOT NULL, result_bytes BIGINT NOT NULL, PRIMARY KEY (role, peer) );
 CREATE TABLE owners ( peer TEXT NOT NULL PRIMARY KEY, epoch BIGINT NOT NULL, lease_until BIGINT NOT NULL, fenced INTEGER NOT NULL, network TEXT, schedules TEXT, addresses TEXT );
 INSERT INTO "owners" VALUES('12CyoMSHDH3yWgFpJqFoMocJ3SdcK8StRBWjqtzJuiURfvQzTkMm',1798715286333,0,1,NULL,NULL,NULL);
-CREATE TABLE peer_names ( peer TEXT NOT NULL PRIMARY KEY, name TEXT NOT NULL, last_seen BIGINT NOT NULL ) WITHOUT ROWID;
+CREATE TABLE peer_names ( peer TEXT NOT NULL PRIMARY KEY, name TEXT NOT NULL, last_seen BIGINT NOT NULL, departed INTEGER NOT NULL ) WITHOUT ROWID;
 CREATE TABLE queue_starts ( type TEXT NOT NULL, at BIGINT NOT NULL, starts INTEGER NOT NULL, PRIMARY KEY (type, at) ) WITHOUT ROWID;
 CREATE TABLE queues ( type TEXT NOT NULL PRIMARY KEY, paused INTEGER NOT NULL DEFAULT 0, changed_at BIGINT, rate_jobs INTEGER, rate_per BIGINT, reward BIGINT NOT NULL DEFAULT 0, attempt_timeout BIGINT, max_attempts INTEGER, backoff_initial BIGINT, backoff_max BIGINT ) WITHOUT ROWID;
 INSERT INTO "queues" VALUES('echo',0,NULL,NULL,NULL,7,NULL,NULL,NULL,NULL);
