@@ -373,17 +373,11 @@ final class Parent {
     UnfinishedJob.Change change = job.change();
     writes.add(
         batch -> {
-          batch.gather(this::claim, spec.id());
+          batch.beforeRows(first -> first.execute(sql("claim_parent"), context.self().toString(), id()));
           context.storage().jobs().update(batch, change);
         });
     commit();
     var _ = job.written(change);
-  }
-
-  private void claim(WriteBatch batch, List<JobId> parents) throws SQLException {
-    for (JobId parent : parents) {
-      batch.execute(sql("claim_parent"), context.self().toString(), Columns.id(parent));
-    }
   }
 
   // Making children

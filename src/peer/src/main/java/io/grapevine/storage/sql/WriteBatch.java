@@ -221,6 +221,11 @@ public final class WriteBatch {
     return statement;
   }
 
+  /** Runs statements after all writes of this group have read, and before its rows are sent. */
+  public void beforeRows(Write statements) {
+    gather((batch, _) -> statements.addTo(batch), statements);
+  }
+
   /** Runs queries after all rows of this group were sent, and only once if they are added again. */
   public void afterRows(Write queries) {
     afterRows.add(queries);
