@@ -1,5 +1,6 @@
 package io.grapevine.coordination;
 
+import java.util.Optional;
 import io.grapevine.job.Content;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.StoredResult;
@@ -17,8 +18,8 @@ public interface ResultStore {
   /** Stores a result. The future completes when the result is durable. */
   CompletableFuture<Void> store(StoredResult about, Content result);
 
-  /** Loads a stored result. The future fails if the result cannot be read. */
-  CompletableFuture<Content> load(Assignment assignment);
+  /** Loads a result, which is absent if it was forgotten meanwhile. The future fails if the result cannot be read. */
+  CompletableFuture<Optional<Content>> load(Assignment assignment);
 
   void forget(Assignment assignment);
 }

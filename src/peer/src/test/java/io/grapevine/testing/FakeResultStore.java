@@ -1,5 +1,6 @@
 package io.grapevine.testing;
 
+import java.util.Optional;
 import io.grapevine.coordination.ResultStore;
 import io.grapevine.job.Content;
 import io.grapevine.worker.Assignment;
@@ -25,12 +26,10 @@ public final class FakeResultStore implements ResultStore {
   }
 
   @Override
-  public synchronized CompletableFuture<Content> load(Assignment assignment) {
-    return results.entrySet().stream()
+  public synchronized CompletableFuture<Optional<Content>> load(Assignment assignment) {
+    return CompletableFuture.completedFuture(results.entrySet().stream()
         .filter(kept -> kept.getKey().assignment().equals(assignment))
-        .map(kept -> CompletableFuture.completedFuture(kept.getValue()))
-        .findFirst()
-        .orElseThrow();
+        .map(Map.Entry::getValue).findFirst());
   }
 
   @Override

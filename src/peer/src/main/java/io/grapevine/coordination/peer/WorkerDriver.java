@@ -308,7 +308,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
         var _ =
             results
                 .load(assignment)
-                .whenComplete((result, fault) -> post(loaded(assignment, result, fault)));
+                .exceptionally(fault -> unreadable(assignment, fault)).thenAccept(result -> post(loaded(assignment, result)));
       }
       case WorkerEffect.DeleteResult(Assignment assignment) -> results.forget(assignment);
     }
@@ -323,13 +323,13 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     }
   }
 
-  private WorkerEvent loaded(
-      Assignment assignment, @Nullable Content result, @Nullable Throwable fault) {
-    if (result != null) {
-      return new WorkerEvent.ResultLoaded(assignment, result);
-    }
+  private static Optional<Content> unreadable(Assignment assignment, Throwable fault) {
     LOG.warn("the result of {} cannot be read", assignment, fault);
-    return new WorkerEvent.ResultUnreadable(assignment);
+    return Optional.empty();
+  }
+
+  private static WorkerEvent loaded(Assignment assignment, Optional<Content> result) {
+    return result.isPresent() ? new WorkerEvent.ResultLoaded(assignment, result.get()) : new WorkerEvent.ResultUnreadable(assignment);
   }
 
   private void post(WorkerEvent event) {

@@ -132,15 +132,15 @@ public final class SqlResultStore implements ResultStore {
   }
 
   @Override
-  public CompletableFuture<Content> load(Assignment assignment) {
+  public CompletableFuture<Optional<Content>> load(Assignment assignment) {
     return read(() ->
             database
                 .reads()
                 .sql("SELECT " + LargeContents.COLUMNS + " FROM worker_results c" + BY_KEY)
                 .params(key(assignment))
                 .query((row, _) -> database.contents().read(row))
-                .single())
-        .thenApply(SqlResultStore::checked);
+                .optional())
+        .thenApply(result -> result.map(SqlResultStore::checked));
   }
 
   /**

@@ -44,11 +44,10 @@ class SqlResultStoreTest {
       StoredResult empty = store(results, 3, content(""));
 
       assertThat(results.recall().join()).containsExactlyInAnyOrder(large, empty);
-      Content loaded = results.load(large.assignment()).join();
+      Content loaded = results.load(large.assignment()).join().orElseThrow();
       assertThat(Content.of(loaded.mediaType(), loaded.bytes().array())).isEqualTo(picture);
-      assertThat(results.load(empty.assignment()).join()).isEqualTo(content(""));
-      assertThatThrownBy(results.load(forgotten.assignment())::join)
-          .isInstanceOf(CompletionException.class);
+      assertThat(results.load(empty.assignment()).join()).contains(content(""));
+      assertThat(results.load(forgotten.assignment()).join()).isEmpty();
       assertThat(new SqlResultStore(database, peer(1)).recall().join()).isEmpty();
     }
   }
