@@ -217,6 +217,8 @@ class Celery:
         self.start_broker(port, stack)
         self.task = self.define_task(port)
         stack.callback(self.task.app.close)
+        # Celery names its reply queue by the thread's id, which a later thread can get again. The two would share it.
+        self.client = stack.enter_context(ThreadPoolExecutor(1))
         command = [sys.executable, __file__, "--celery-worker", port, self.prefetch_multiplier]
         self.workers = [stack.enter_context(Program(*command, SPEED=speed)) for speed in speeds]
 
@@ -264,6 +266,9 @@ class Celery:
         until("the workers answer", lambda: len(self.task.app.control.ping(timeout=0.5)) == len(self.workers))
 
     def run(self, jobs):
+        self.client.submit(self.submit_and_wait, jobs).result()
+
+    def submit_and_wait(self, jobs):
         for result in [self.task.delay(JOB_SECONDS) for _ in range(jobs)]:
             result.get(timeout=300)
 
