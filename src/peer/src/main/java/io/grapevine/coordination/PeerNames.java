@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
  * for use by many threads.
  */
 public final class PeerNames {
-  /** Most peers that are known, and most departed ones besides. The one that has been silent longest is removed first. */
+  /**
+   * Most peers that are known, and most departed ones besides. The one that has been silent longest
+   * is removed first.
+   */
   public static final int MAX_SIZE = 10_000;
 
   /** How often a peer's last-seen time is persisted, and so how stale it can be after a crash. */
@@ -30,7 +33,10 @@ public final class PeerNames {
   /** The known peers, with the least recently announced one first. */
   private final LinkedHashMap<PeerId, Known> names = new LinkedHashMap<>();
 
-  /** The names of departed peers, for the histories of their jobs. They are kept apart, so that the many machines of a pool cannot displace a member that is off. */
+  /**
+   * The names of departed peers, for the histories of their jobs. They are kept apart, so that the
+   * many machines of a pool cannot displace a member that is off.
+   */
   private final LinkedHashMap<PeerId, String> departed = new LinkedHashMap<>();
 
   /** How many announced peers have each name. */
@@ -61,6 +67,9 @@ public final class PeerNames {
 
     /** All stored names, the oldest first. */
     Map<PeerId, Entry> load();
+
+    /** Reads one name; empty if there is none, or if it cannot be read. */
+    Optional<String> find(PeerId peer);
 
     /** Keeps the entry of a peer in place of its earlier one. */
     void keep(PeerId peer, Entry entry);
@@ -99,6 +108,14 @@ public final class PeerNames {
   public synchronized Optional<String> find(PeerId peer) {
     Known known = names.get(peer);
     return Optional.ofNullable(known == null ? departed.get(peer) : known.name());
+  }
+
+  /**
+   * Like {@link #find}, but reads the archive if the peer is unknown. Requesters that share a store
+   * show each other's jobs, and only one of them may have met the worker.
+   */
+  public Optional<String> lookUp(PeerId peer) {
+    return find(peer).or(() -> archive.find(peer));
   }
 
   /** When a peer last announced itself, maybe before the start; empty if that is unknown. */

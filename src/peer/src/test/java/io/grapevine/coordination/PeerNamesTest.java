@@ -7,6 +7,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class PeerNamesTest {
@@ -117,6 +118,11 @@ class PeerNamesTest {
     @Override
     public Map<PeerId, PeerNames.Entry> load() {
       return Map.copyOf(names);
+    }
+
+    @Override
+    public Optional<String> find(PeerId peer) {
+      return Optional.ofNullable(names.get(peer)).map(PeerNames.Entry::name);
     }
 
     @Override

@@ -8,8 +8,9 @@ import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.StoreException;
 import java.time.Instant;
 import java.util.LinkedHashMap;
-import java.util.SequencedMap;
 import java.util.Map;
+import java.util.Optional;
+import java.util.SequencedMap;
 import org.springframework.dao.DataAccessException;
 
 /** The names of peers in SQL. Requesters on the same database share them. */
@@ -31,12 +32,17 @@ public final class SqlPeerNames implements PeerNames.Archive {
     try {
       database
           .reads()
-          .sql("SELECT peer, name, last_seen, departed FROM peer_names" + " ORDER BY departed, last_seen DESC LIMIT ?").param(2 * PeerNames.MAX_SIZE)
+          .sql(
+              "SELECT peer, name, last_seen, departed FROM peer_names"
+                  + " ORDER BY departed, last_seen DESC LIMIT ?")
+          .param(2 * PeerNames.MAX_SIZE)
           .query(
               row -> {
                 long millis = row.getLong(3);
                 Instant seen = millis == 0 ? null : Instant.ofEpochMilli(millis);
-                names.putFirst(Columns.peer(row.getString(1)), new Entry(row.getString(2), seen, row.getBoolean(4)));
+                names.putFirst(
+                    Columns.peer(row.getString(1)),
+                    new Entry(row.getString(2), seen, row.getBoolean(4)));
               });
       return names;
     } catch (DataAccessException broken) {
@@ -46,12 +52,29 @@ public final class SqlPeerNames implements PeerNames.Archive {
   }
 
   @Override
+  public Optional<String> find(PeerId peer) {
+    try {
+      return database
+          .reads()
+          .sql("SELECT name FROM peer_names WHERE peer = ?")
+          .param(peer.toString())
+          .query((row, _) -> row.getString(1))
+          .optional();
+    } catch (DataAccessException _) {
+      return Optional.empty();
+    }
+  }
+
+  @Override
   public void keep(PeerId peer, Entry entry) {
     write(
-        "INSERT INTO peer_names (peer, name, last_seen, departed) VALUES (?, ?, ?, ?)" + " ON CONFLICT (peer) DO UPDATE SET name = excluded.name," + " last_seen = excluded.last_seen, departed = excluded.departed",
+        "INSERT INTO peer_names (peer, name, last_seen, departed) VALUES (?, ?, ?, ?)"
+            + " ON CONFLICT (peer) DO UPDATE SET name = excluded.name,"
+            + " last_seen = excluded.last_seen, departed = excluded.departed",
         peer.toString(),
         entry.name(),
-        entry.lastSeen() == null ? 0L : entry.lastSeen().toEpochMilli(), entry.hasDeparted() ? 1 : 0);
+        entry.lastSeen() == null ? 0L : entry.lastSeen().toEpochMilli(),
+        entry.hasDeparted() ? 1 : 0);
   }
 
   @Override

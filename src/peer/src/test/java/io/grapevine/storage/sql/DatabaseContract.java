@@ -177,7 +177,20 @@ abstract class DatabaseContract {
     }
     database.writer().submit(key("behind them")).join();
 
-    assertThat(archive.load().keySet()).containsExactly(peer(1), peer(5), peer(4), peer(3), peer(2));
+    assertThat(archive.load().keySet())
+        .containsExactly(peer(1), peer(5), peer(4), peer(3), peer(2));
+  }
+
+  @Test
+  void nameThatOnlyAnotherRequesterHasHeardIsLookedUp() {
+    PeerNames first = new PeerNames(peer(1), "web-1", new SqlPeerNames(database));
+    PeerNames second = new PeerNames(peer(2), "web-2", new SqlPeerNames(database));
+    first.heard(peer(3), "pod", null);
+    database.writer().submit(key("behind them")).join();
+
+    assertThat(second.find(peer(3))).isEmpty();
+    assertThat(second.lookUp(peer(3))).contains("pod");
+    assertThat(second.lookUp(peer(4))).isEmpty();
   }
 
   private static PeerId peer(int number) {

@@ -15,6 +15,11 @@ public final class Views {
     return peer == null ? null : names.find(peer).orElse(null);
   }
 
+  /** The name of a job's worker, which may be known only to the requester that has run the job. */
+  static @Nullable String workerName(PeerNames names, @Nullable PeerId worker) {
+    return worker == null ? null : names.lookUp(worker).orElse(null);
+  }
+
   /** Replaces the abbreviated peer ids in a failure text with machine names. */
   public static String withNames(PeerNames names, Job job, String detail) {
     String text = detail;
