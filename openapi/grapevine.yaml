@@ -2976,6 +2976,7 @@ components:
         pool:
           type: string
           maxLength: 64
+          pattern: ^[a-z0-9]([a-z0-9.-]{0,62}[a-z0-9])?$
           description: >-
             The name of a new pool, which has the form of a work type. It needs types. The invitation then admits any number
             of workers, until the pool is removed.

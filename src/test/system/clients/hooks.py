@@ -26,6 +26,7 @@ BEYOND_SCHEMAS = re.compile(
             r"needs a concurrencyKey",
             r"which a duplicate would lose",
             r"Send either the types of a worker",
+            r"A pool needs types",
             r"or another filter must be in the query",
             # A pattern sets no bound on a duration or a time, and says nothing of the JSON in a parameter.
             r"must be at most ten years ahead",
