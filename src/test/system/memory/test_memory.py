@@ -11,6 +11,7 @@ import http.client
 import json
 import re
 import time
+import uuid
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler
@@ -80,10 +81,11 @@ class LimitedPeer(Peer):
                 self.peak_mb = max(self.peak_mb, int(used[1]) >> 10)
                 time.sleep(0.2)
 
-    def call(self, method, path, body=None, client="large", media_type="application/json"):
+    def call(self, method, path, body=None, client="large", media_type="application/json", key=None):
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=600)
         path = path if path.startswith("/") else "/api/v1/" + path
-        connection.request(method, path, body, {"Content-Type": media_type, "X-Client-Id": client})
+        headers = {"Content-Type": media_type, "X-Client-Id": client} | ({"Idempotency-Key": key} if key else {})
+        connection.request(method, path, body, headers)
         return connection.getresponse()
 
     def address(self):
@@ -94,11 +96,11 @@ class LimitedPeer(Peer):
                 time.sleep(0.5)
         raise AssertionError("A peer did not start.")
 
-    def post(self, path, body, media_type="application/json"):
+    def post(self, path, body, media_type="application/json", key=None):
         """Repeats a submission for which the peer has no room."""
         while True:
             try:
-                answer = self.call("POST", path, body, media_type=media_type)
+                answer = self.call("POST", path, body, media_type=media_type, key=key)
                 if answer.status != 503:
                     return answer
             except (BrokenPipeError, ConnectionResetError):
@@ -107,7 +109,7 @@ class LimitedPeer(Peer):
             time.sleep(1)
 
     def submit(self, *request):
-        return json.load(self.post(*request))["id"]
+        return json.load(self.post(*request, key=str(uuid.uuid4())))["id"]
 
     def job(self, work_type, payload):
         path = "jobs/" + self.submit("jobs", b'{"type":"%s","timeout":"PT10M","payload":%s}' % (work_type, payload))
@@ -123,7 +125,10 @@ class LimitedPeer(Peer):
         after, ends = "", []
         # A peer that stays short of memory breaks the answer off, and the client continues after its last line.
         for _ in range(10):
-            for each in self.call("GET", f"batches/{batch}/results?follow=true{after}"):
+            answer = self.call("GET", f"batches/{batch}/results?follow=true{after}")
+            if answer.status != 200:
+                return f"results {answer.status}"
+            for each in answer:
                 if each.endswith(b"\n") and (item := re.match(rb'{"item":(\d+),', each)):
                     after = f"&after={int(item[1])}"
                     ends.append(b'"result":' in each[:40])
@@ -158,7 +163,8 @@ def steps(peer, site):
     return {
         "results": [result] * 100,
         "queues": [lambda priority=priority: peer.fill(priority) for priority in ("HIGH", "NORMAL", "LOW")],
-        "streams": [lambda number=number: peer.listen(number) for number in range(256)],
+        # A peer serves 256 streams, and the results of the eight batches below count among them.
+        "streams": [lambda number=number: peer.listen(number) for number in range(256 - 8)],
         "mixed": [result] * 24
         + [lambda: peer.job(b"web-scrape", b'{"url":"%s/page","maxBytes":%d}' % (site.encode(), 20 << 20))] * 32
         + [lambda: peer.chat(MEGABYTE * 7)] * 24
