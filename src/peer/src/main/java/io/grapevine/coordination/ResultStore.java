@@ -1,10 +1,10 @@
 package io.grapevine.coordination;
 
-import java.util.Optional;
 import io.grapevine.job.Content;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.StoredResult;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -18,7 +18,10 @@ public interface ResultStore {
   /** Stores a result. The future completes when the result is durable. */
   CompletableFuture<Void> store(StoredResult about, Content result);
 
-  /** Loads a result, which is absent if it was forgotten meanwhile. The future fails if the result cannot be read. */
+  /**
+   * Loads a result, which is absent if it was forgotten meanwhile. The future fails if the result
+   * cannot be read.
+   */
   CompletableFuture<Optional<Content>> load(Assignment assignment);
 
   void forget(Assignment assignment);

@@ -1,6 +1,5 @@
 package io.grapevine.testing;
 
-import java.util.Optional;
 import io.grapevine.coordination.ResultStore;
 import io.grapevine.job.Content;
 import io.grapevine.worker.Assignment;
@@ -8,6 +7,7 @@ import io.grapevine.worker.StoredResult;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Results in a map. */
@@ -27,9 +27,11 @@ public final class FakeResultStore implements ResultStore {
 
   @Override
   public synchronized CompletableFuture<Optional<Content>> load(Assignment assignment) {
-    return CompletableFuture.completedFuture(results.entrySet().stream()
-        .filter(kept -> kept.getKey().assignment().equals(assignment))
-        .map(Map.Entry::getValue).findFirst());
+    return CompletableFuture.completedFuture(
+        results.entrySet().stream()
+            .filter(kept -> kept.getKey().assignment().equals(assignment))
+            .map(Map.Entry::getValue)
+            .findFirst());
   }
 
   @Override

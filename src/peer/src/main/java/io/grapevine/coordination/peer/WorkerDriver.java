@@ -308,7 +308,8 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
         var _ =
             results
                 .load(assignment)
-                .exceptionally(fault -> unreadable(assignment, fault)).thenAccept(result -> post(loaded(assignment, result)));
+                .exceptionally(fault -> unreadable(assignment, fault))
+                .thenAccept(result -> post(loaded(assignment, result)));
       }
       case WorkerEffect.DeleteResult(Assignment assignment) -> results.forget(assignment);
     }
@@ -329,7 +330,9 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   }
 
   private static WorkerEvent loaded(Assignment assignment, Optional<Content> result) {
-    return result.isPresent() ? new WorkerEvent.ResultLoaded(assignment, result.get()) : new WorkerEvent.ResultUnreadable(assignment);
+    return result.isPresent()
+        ? new WorkerEvent.ResultLoaded(assignment, result.get())
+        : new WorkerEvent.ResultUnreadable(assignment);
   }
 
   private void post(WorkerEvent event) {

@@ -373,7 +373,8 @@ final class Parent {
     UnfinishedJob.Change change = job.change();
     writes.add(
         batch -> {
-          batch.beforeRows(first -> first.execute(sql("claim_parent"), context.self().toString(), id()));
+          batch.beforeRows(
+              first -> first.execute(sql("claim_parent"), context.self().toString(), id()));
           context.storage().jobs().update(batch, change);
         });
     commit();

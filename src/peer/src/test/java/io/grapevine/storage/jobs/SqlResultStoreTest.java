@@ -20,7 +20,6 @@ import io.grapevine.storage.sql.TestPostgres;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.StoredResult;
 import java.time.Duration;
-import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
