@@ -1,6 +1,5 @@
 package io.grapevine.scraper.worker;
 
-import io.grapevine.coordination.machine.TemporaryFolders;
 import io.grapevine.job.Failure;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.scraper.page.DocumentReader;
@@ -145,7 +144,8 @@ final class Browser {
       throws IOException, InterruptedException {
     Path browser = program.orElseThrow();
     long deadline = System.nanoTime() + LIMIT.toNanos();
-    Path profile = Files.createTempDirectory(TemporaryFolders.root(), "browser");
+    // Chromium may run as another user, who cannot enter the temporary folder of this process.
+    Path profile = Files.createTempDirectory("grapevine-browser");
     try (BrowserProxy proxy = new BrowserProxy(addresses, MAX_TRAFFIC, deadline)) {
       ProcessBuilder command =
           new ProcessBuilder(command(browser, url, profile, proxy.port(), userAgent));
