@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PeerNames {
   /**
-   * Most peers that are known, and most departed ones besides. The one that has been silent longest
-   * is removed first.
+   * The limit on known peers. Departed peers have a separate limit of the same size. The peer that
+   * has been silent longest is removed first.
    */
   public static final int MAX_SIZE = 10_000;
 
@@ -188,7 +188,7 @@ public final class PeerNames {
     }
   }
 
-  /** Notes that a peer is not expected back. Only {@link #find} still knows it. */
+  /** Notes that a peer is not expected back. It is no longer listed, but keeps its name. */
   public synchronized void departed(PeerId peer) {
     Known known = forget(peer);
     if (known != null) {

@@ -62,10 +62,7 @@ final class JobViews {
         names);
   }
 
-  /**
-   * Renders a job without reading the store, so that a store failure cannot hide its acceptance
-   * from the client.
-   */
+  /** Renders a job even if the store fails, so that the client still learns of its acceptance. */
   JobView accepted(Job job) {
     return JobView.summary(job, names);
   }
