@@ -36,8 +36,6 @@ x-environment: &environment
   GRAPEVINE_NETWORK_MDNS: "false"
   # The first container makes the key of the private network, and all others read it.
   GRAPEVINE_NETWORK_KEYFILE: /grapevine/network/swarm.key
-  # Language models are off, as in the Helm chart.
-  GRAPEVINE_LLM_ENABLED: "false"
 
 services:
   requester:
@@ -62,6 +60,9 @@ services:
     environment:
       <<: *environment
       GRAPEVINE_ROLES: worker
+      # These workers also offer web-scrape and inference. The latter needs a model server in GRAPEVINE_INFERENCE_SERVERS.
+      GRAPEVINE_SCRAPER_ENABLED: "true"
+      GRAPEVINE_LLM_ENABLED: "true"
     # No named volume for the data: all workers would share it, and with it one identity.
     volumes: [network:/grapevine/network]
 

@@ -27,8 +27,6 @@ tags:
     description: Submit a job at each tick of a cron expression.
   - name: batches
     description: Submit thousands of items at once and stream their results.
-  - name: crawls
-    description: Fetch pages and those to which they link.
   - name: access
     description: Keys and rights.
   - name: network
@@ -37,8 +35,6 @@ tags:
     description: Invite machines to a private network, and remove them.
   - name: ledger
     description: The signed outcomes that all peers have broadcast.
-  - name: models
-    description: The use of language models.
   - name: problems
     description: The types of problems.
 
@@ -172,7 +168,7 @@ paths:
         jobEnded:
           "{$request.body#/callback}":
             post:
-              summary: A job, batch or crawl has ended
+              summary: A job or batch has ended
               description: >-
                 The peer posts this to the callback URL of the submission, at least once, by the Standard Webhooks
                 specification. Verify it with the secret from /api/v1/session/callback-secret, and answer within 15
@@ -282,51 +278,6 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
-  /api/v1/jobs/live:
-    post:
-      operationId: runJob
-      tags: [jobs]
-      summary: Run a job and get its output as it comes
-      description: >-
-        The answer begins with the first output of the worker. Until then another worker gets the job after a failure. A
-        failure after that ends an event stream with the event error, and breaks the connection otherwise. If you
-        disconnect, the job is cancelled. Payload and output are not stored. AT_MOST_ONCE is refused.
-      security: [{key: [submit]}]
-      requestBody:
-        content:
-          application/json:
-            schema: {$ref: "#/components/schemas/JobSubmission"}
-            examples:
-              echo:
-                summary: Get the payload back
-                value: {type: echo, payload: {greeting: hello, count: 3}, labels: {team: search}}
-        required: true
-      responses:
-        "200":
-          description: The output, with the media type that the worker gave it.
-          headers:
-            Grapevine-Worker:
-              description: Name of the machine that works.
-              schema: {type: string}
-            Location:
-              description: Address of the job.
-              schema: {type: string}
-          content:
-            "*/*":
-              schema: {type: string, format: binary}
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthenticated"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "406": {$ref: "#/components/responses/NotAcceptable"}
-        "413": {$ref: "#/components/responses/ContentTooLarge"}
-        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
-        "422": {$ref: "#/components/responses/JobRejected"}
-        "429": {$ref: "#/components/responses/QuotaExceeded"}
-        "500": {$ref: "#/components/responses/InternalError"}
-        "502": {$ref: "#/components/responses/JobFailed"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-        "504": {$ref: "#/components/responses/JobExpired"}
-
   /api/v1/jobs/{id}:
     get:
       operationId: getJob
@@ -363,7 +314,7 @@ paths:
       summary: Delete a finished job
       description: >-
         Removes the job with its payload, result, log and descendants. Its idempotency key keeps its effect, and its public outcome stays
-        in the ledger. The answer is 409 for an unfinished job, a child, a live job, and a job whose result a successor still
+        in the ledger. The answer is 409 for an unfinished job, a child, and a job whose result a successor still
         needs. A reader of the job may not delete it.
       security: [{key: [submit]}]
       parameters:
@@ -444,9 +395,9 @@ paths:
         retries of its predecessors, and is refused if one that has to succeed is dead and has no retry.
         The new job has retryOf, and the old one keeps its outcome and gets retriedBy. A repeated call
         answers with the same new job. The successors that the failure has cancelled are retried too.
-        The retry of a parent or a batch reuses the children that have succeeded, but that of a crawl starts anew.
+        The retry of a parent or a batch reuses the children that have succeeded.
         Options in the query replace those of the job, and of the children that run again.
-        Children, live jobs and jobs whose secrets were erased cannot be retried.
+        Children cannot be retried.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -1245,176 +1196,6 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
-  /api/v1/crawls:
-    x-feature: web
-    post:
-      operationId: submitCrawl
-      tags: [crawls]
-      summary: Fetch pages and those to which they link
-      description: >-
-        The body is one JSON object, or has one URL per line. Each page is a web-scrape, and is fetched once, breadth
-        first. A crawl is a batch that grows: its items are the pages that were found so far, and the calls for batches
-        accept it too. The examples read this peer's own pages, which only the trial peers allow; elsewhere name a public site.
-      security: [{key: [submit]}]
-      parameters:
-        - name: depth
-          in: query
-          description: As in the JSON object.
-          schema: {type: integer, format: int32, minimum: 0, maximum: 100000}
-        - name: maxPages
-          in: query
-          description: As in the JSON object.
-          schema: {type: integer, format: int32, minimum: 1, maximum: 100000}
-        - name: scope
-          in: query
-          description: As in the JSON object.
-          schema: {type: string, enum: [HOST, DOMAIN, ANY]}
-        - name: sitemap
-          in: query
-          description: As in the JSON object.
-          schema: {type: boolean}
-        - $ref: "#/components/parameters/IdempotencyKey"
-        - $ref: "#/components/parameters/Prefer"
-        - $ref: "#/components/parameters/BatchTimeout"
-        - $ref: "#/components/parameters/BatchLabel"
-        - $ref: "#/components/parameters/BatchMaxAttempts"
-        - $ref: "#/components/parameters/BatchAttemptTimeout"
-        - $ref: "#/components/parameters/BatchPriority"
-        - $ref: "#/components/parameters/BatchRequirements"
-        - $ref: "#/components/parameters/BatchWorker"
-        - $ref: "#/components/parameters/BatchPreferredWorker"
-        - $ref: "#/components/parameters/BatchReader"
-        - $ref: "#/components/parameters/BatchCallback"
-        - $ref: "#/components/parameters/BatchRunAt"
-        - $ref: "#/components/parameters/BatchDelay"
-        - $ref: "#/components/parameters/BatchBackoff"
-        - $ref: "#/components/parameters/BatchConcurrencyKey"
-        - $ref: "#/components/parameters/BatchConcurrencyLimit"
-        - $ref: "#/components/parameters/BatchAfter"
-        - $ref: "#/components/parameters/BatchAfterAny"
-      requestBody:
-        content:
-          application/json:
-            schema: {$ref: "#/components/schemas/CrawlSubmission"}
-            examples: {site: {value: {urls: ["http://localhost:8080/swagger-ui/index.html"], depth: 2}}}
-          text/plain:
-            schema: {type: string}
-            examples: {urls: {value: "http://localhost:8080/\nhttp://localhost:8080/swagger-ui/index.html\n"}}
-        required: true
-      responses:
-        "200":
-          description: "It ended within the time of Prefer: wait."
-          headers:
-            Preference-Applied:
-              description: The longest wait.
-              schema: {type: string}
-            Location:
-              description: Its address.
-              schema: {type: string}
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Batch"}
-        "202":
-          description: It is accepted and stored.
-          headers:
-            Location:
-              description: Its address.
-              schema: {type: string}
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Batch"}
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthenticated"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "406": {$ref: "#/components/responses/NotAcceptable"}
-        "409": {$ref: "#/components/responses/IdempotencyConflict"}
-        "413": {$ref: "#/components/responses/ContentTooLarge"}
-        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
-        "429": {$ref: "#/components/responses/QuotaExceeded"}
-        "500": {$ref: "#/components/responses/InternalError"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-
-  /api/v1/crawls/{id}:
-    x-feature: web
-    get:
-      operationId: getCrawl
-      tags: [crawls]
-      summary: Show a crawl
-      security: [{key: [read]}]
-      parameters:
-        - $ref: "#/components/parameters/Id"
-        - $ref: "#/components/parameters/PreferWait"
-      responses:
-        "200":
-          description: OK
-          headers:
-            Preference-Applied:
-              description: "With Prefer: wait, the longest wait; absent if the peer has not granted one."
-              schema: {type: string}
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Batch"}
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthenticated"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "404": {$ref: "#/components/responses/BatchNotFound"}
-        "406": {$ref: "#/components/responses/NotAcceptable"}
-        "500": {$ref: "#/components/responses/InternalError"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-
-  /api/v1/crawls/{id}/cancel:
-    x-feature: web
-    post:
-      operationId: cancelCrawl
-      tags: [crawls]
-      summary: Cancel a crawl
-      description: Items that have a result keep it.
-      security: [{key: [submit]}]
-      parameters:
-        - $ref: "#/components/parameters/Id"
-      responses:
-        "202":
-          description: Accepted
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Batch"}
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthenticated"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "404": {$ref: "#/components/responses/BatchNotFound"}
-        "406": {$ref: "#/components/responses/NotAcceptable"}
-        "409": {$ref: "#/components/responses/JobFinished"}
-        "500": {$ref: "#/components/responses/InternalError"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-
-  /api/v1/crawls/{id}/results:
-    x-feature: web
-    get:
-      operationId: getCrawlResults
-      tags: [crawls]
-      summary: Read the results of the items
-      description: >-
-        As for a batch. A page without a result has its url too.
-      security: [{key: [read]}]
-      parameters:
-        - $ref: "#/components/parameters/Id"
-        - $ref: "#/components/parameters/ResultsFollow"
-        - $ref: "#/components/parameters/ResultsFailed"
-        - $ref: "#/components/parameters/ResultsAfter"
-      responses:
-        "200":
-          description: The lines.
-          content:
-            application/x-ndjson:
-              schema: {type: string}
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthenticated"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "404": {$ref: "#/components/responses/BatchNotFound"}
-        "406": {$ref: "#/components/responses/NotAcceptable"}
-        "500": {$ref: "#/components/responses/InternalError"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-
   /api/v1/session:
     get:
       operationId: getSession
@@ -1891,34 +1672,6 @@ paths:
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
-        "406": {$ref: "#/components/responses/NotAcceptable"}
-        "500": {$ref: "#/components/responses/InternalError"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-
-  /api/v1/usage:
-    x-feature: models
-    get:
-      operationId: sumUsage
-      tags: [models]
-      summary: Sum up the tokens of language models
-      description: >-
-        What clients have used at the peers with this store, by key, model and machine. An administrator gets the
-        sums of all keys, and another client its own.
-      security: [{key: [read]}]
-      parameters:
-        - name: days
-          in: query
-          description: Number of days (UTC), up to today.
-          schema: {type: integer, format: int32, default: 1, maximum: 92, minimum: 1}
-      responses:
-        "200":
-          description: OK
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/TokenUsage"}
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthenticated"}
-        "403": {$ref: "#/components/responses/Forbidden"}
         "406": {$ref: "#/components/responses/NotAcceptable"}
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
@@ -2428,16 +2181,6 @@ components:
             title: Unsupported media type
             status: 415
             detail: This call does not accept the media type of the body.
-    JobRejected:
-      description: "Job was rejected: `job-rejected`."
-      content:
-        application/problem+json:
-          schema: {$ref: "#/components/schemas/Problem"}
-          example:
-            type: /problems/job-rejected
-            title: Job was rejected
-            status: 422
-            detail: The worker rejected the payload of a live job, and other workers would do so too.
     QuotaExceeded:
       description: "Quota exceeded: `quota-exceeded`."
       content:
@@ -2454,20 +2197,10 @@ components:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
           example: {type: /problems/internal, title: Internal error, status: 500, detail: An error of this peer.}
-    JobFailed:
-      description: "Job failed: `job-failed`."
-      content:
-        application/problem+json:
-          schema: {$ref: "#/components/schemas/Problem"}
-          example:
-            type: /problems/job-failed
-            title: Job failed
-            status: 502
-            detail: A live job failed or was cancelled before its end.
     Unavailable:
       description: >-
         The peer cannot answer now: `issuer-unreachable`, `overloaded`, `queue-full`, `storage-unavailable`,
-        `not-accepting`, `requester-unreachable`, `too-many-streams`, `job-refused`.
+        `not-accepting`, `requester-unreachable`, `too-many-streams`.
       headers:
         Retry-After:
           description: Seconds until the client should retry.
@@ -2480,16 +2213,6 @@ components:
             title: Queue is full
             status: 503
             detail: The queue is full. Retry later, or add workers.
-    JobExpired:
-      description: "Job took too long: `job-expired`."
-      content:
-        application/problem+json:
-          schema: {$ref: "#/components/schemas/Problem"}
-          example:
-            type: /problems/job-expired
-            title: Job took too long
-            status: 504
-            detail: A live job was not done within its timeout.
 
   schemas:
     Activity:
@@ -2590,15 +2313,10 @@ components:
         id: {type: string, format: uuid}
         type: {type: string, example: echo}
         duplicate: {type: boolean, description: "True in the answer to a submission that has created nothing, because its Idempotency-Key was known. Otherwise absent."}
-        kind:
-          type: string
-          description: '`batch`, or the kind that a feature of the requester gives it: `crawl`, whose items are pages.'
-          example: batch
         status:
           type: string
           description: >-
-            RUNNING once its items are being made into jobs. SUCCEEDED if every item has succeeded, FAILED if some have not. A crawl has
-            SUCCEEDED if any page has a result.
+            RUNNING once its items are being made into jobs. SUCCEEDED if every item has succeeded, FAILED if some have not.
           x-extensible-enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
         labels: {type: object, additionalProperties: {type: string}}
         submittedAt: {type: string, format: date-time}
@@ -2635,10 +2353,6 @@ components:
           type: integer
           format: int32
           description: Items that failed and are not retried.
-        leftOut:
-          type: array
-          description: What a crawl, or another batch that grows, has found and left out. Empty if it has met no limit.
-          items: {$ref: "#/components/schemas/LeftOut"}
         waitsFor:
           type: string
           description: Why items wait, as a sentence for people.
@@ -2655,27 +2369,8 @@ components:
         callbackStatus:
           $ref: "#/components/schemas/CallbackStatus"
       required:
-        [failed, id, items, kind, labels, leftOut, queued, refusals, requester, running, status, submittedAt,
+        [failed, id, items, labels, queued, refusals, requester, running, status, submittedAt,
         succeeded, type]
-
-    LeftOut:
-      type: object
-      description: What a batch has left out for one reason.
-      properties:
-        reason:
-          type: string
-          description: MAX_ITEMS, MAX_DEPTH, DUPLICATE or MEMORY; in a crawl also REPETITION or TRUNCATED. Work types can add others.
-        count:
-          type: integer
-          format: int32
-          description: Number of different items or pages; a lower bound if they are very many.
-        example:
-          type: string
-          description: The first of them, in a crawl its URL.
-        detail:
-          type: string
-          description: The reason and what to do, for people.
-      required: [count, detail, example, reason]
 
     BatchPage:
       type: object
@@ -2759,7 +2454,6 @@ components:
       properties:
         type:
           type: string
-          description: A crawl is a batch.
           x-extensible-enum: [job.ended, batch.ended]
         timestamp:
           type: string
@@ -2849,53 +2543,6 @@ components:
           format: uuid
           description: The job that gets the results of the children, once it exists.
       required: [failed, lastStep, running, succeeded, total]
-
-    CrawlSubmission:
-      type: object
-      additionalProperties: false
-      description: Pages to fetch, and which of their links to follow. The query has the other options.
-      properties:
-        urls:
-          type: array
-          description: The start pages.
-          examples: [["https://example.com/"]]
-          items:
-            type: string
-            maxLength: 2048
-            pattern: ^\s*[hH][tT][tT][pP][sS]?://[^/?#@\s]+([/?#]|\s*$)
-          maxItems: 10000
-          minItems: 1
-        depth:
-          type: [integer, "null"]
-          format: int32
-          description: >-
-            How many links a page may be away from the start pages. 0: only the start pages. Default: any number.
-          examples: [2]
-          maximum: 100000
-          minimum: 0
-        maxPages:
-          type: [integer, "null"]
-          format: int32
-          description: "Most pages, start pages included. Default: 10000."
-          examples: [500]
-          maximum: 100000
-          minimum: 1
-        scope:
-          anyOf:
-            - type: string
-              enum: [HOST, DOMAIN, ANY]
-            - type: "null"
-          description: >-
-            Which links are followed. HOST: those to the hosts of the start pages, with or without www. DOMAIN: also
-            those to subdomains of these hosts. ANY: all. Default: HOST.
-        sitemap:
-          type: [boolean, "null"]
-          description: >-
-            Whether the pages in the sitemaps of the start pages' sites are start pages too. Default: false.
-        page:
-          type: [object, "null"]
-          description: Further members of each page's payload; see the work type web-scrape.
-      required: [urls]
 
     EventPage:
       type: object
@@ -3021,7 +2668,7 @@ components:
           type: string
           description: >-
             SCHEDULED: it waits in the store for its time, the end of a backoff, its concurrency key or another job.
-            QUEUED: it waits for a worker. SOLICITING: an offer is out for this very job, which is live or needs
+            QUEUED: it waits for a worker. SOLICITING: an offer is out for this very job, which needs
             another attempt. DIALING: a worker was chosen. RUNNING: a worker has the job. The others are outcomes and
             final.
           x-extensible-enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
@@ -3051,7 +2698,7 @@ components:
           example: PT30S
           pattern: ^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$
         maxAttempts: {type: [integer, "null"], format: int32}
-        delivery: {anyOf: [{type: string, x-extensible-enum: [AT_LEAST_ONCE, AT_MOST_ONCE, LIVE]}, {type: "null"}]}
+        delivery: {anyOf: [{type: string, x-extensible-enum: [AT_LEAST_ONCE, AT_MOST_ONCE]}, {type: "null"}]}
         requirements:
           anyOf: [{$ref: "#/components/schemas/Requirements"}, {type: "null"}]
           description: Requirements on the worker; null for none.
@@ -3186,7 +2833,7 @@ components:
         sequence:
           type: integer
           format: int32
-          description: Counts from 1; the id in the live stream.
+          description: Counts from 1; the id in the event stream.
         kind:
           type: string
           description: >-
@@ -3371,7 +3018,7 @@ components:
           type: [string, "null"]
           description: >-
             Time for the whole job, from when it first becomes due to its outcome. Default: the limit of the peer,
-            usually a year; a minute for a live job.
+            usually a year.
           examples: [30s, PT30S]
           pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
         labels:
@@ -3395,12 +3042,11 @@ components:
         delivery:
           anyOf:
             - type: string
-              enum: [AT_LEAST_ONCE, AT_MOST_ONCE, LIVE]
+              enum: [AT_LEAST_ONCE, AT_MOST_ONCE]
             - type: "null"
           description: >-
             AT_LEAST_ONCE: another worker tries after a failure, so the job may run more than once. AT_MOST_ONCE: no
-            retry once a worker may have started. LIVE: as /api/v1/jobs/live shows its jobs; the same as AT_LEAST_ONCE
-            in a new one. Default: AT_LEAST_ONCE.
+            retry once a worker may have started. Default: AT_LEAST_ONCE.
         requirements:
           anyOf: [{$ref: "#/components/schemas/Requirements"}, {type: "null"}]
           description: "Requirements on the worker's attributes. Default: none."
@@ -3420,8 +3066,8 @@ components:
         attemptTimeout:
           type: [string, "null"]
           description: >-
-            Time for one attempt; then another worker gets the job. Default: ten minutes for a job without a timeout,
-            unless it is live; otherwise the time that the job has left.
+            Time for one attempt; then another worker gets the job. Default: ten minutes for a job without a timeout;
+            otherwise the time that the job has left.
           examples: [10s, PT10S]
           pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
         workers:
@@ -3446,15 +3092,14 @@ components:
           type: [string, "null"]
           description: >-
             URL that gets the callback jobEnded, whatever the outcome. Its address must be public, or in the peer's
-            grapevine.callbacks.allowed-networks. Not for live jobs. Default: none.
+            grapevine.callbacks.allowed-networks. Default: none.
           maxLength: 2048
           pattern: ^https?://
         runAt:
           type: [string, "null"]
           format: date-time
           description: >-
-            The job is SCHEDULED until this time, at most ten years ahead. A time in the past means now. Live jobs
-            can have none of runAt, delay, backoff, concurrencyKey and after.
+            The job is SCHEDULED until this time, at most ten years ahead. A time in the past means now.
         delay:
           anyOf: [{$ref: "#/components/schemas/Delay"}, {type: "null"}]
           description: The same as runAt, counted from now. A job can have only one of the two.
@@ -3635,7 +3280,7 @@ components:
       additionalProperties: false
       description: >-
         The options for new jobs of this type that do not name their own, within the limits of the peer. A change replaces
-        all three, so an empty object removes them. A schedule keeps those that it was made with, and live jobs get none.
+        all three, so an empty object removes them. A schedule keeps those that it was made with.
       properties:
         attemptTimeout:
           anyOf: [{$ref: "#/components/schemas/TimeLimit"}, {type: "null"}]
@@ -3693,7 +3338,7 @@ components:
         paused:
           type: boolean
           description: >-
-            A paused queue accepts jobs and starts none, and live jobs get 503. Waiting jobs do not expire, and their
+            A paused queue accepts jobs and starts none. Waiting jobs do not expire, and their
             timeouts count anew from the end of the pause.
         rateLimit:
           anyOf: [{$ref: "#/components/schemas/RateLimit"}, {type: "null"}]
@@ -3705,7 +3350,7 @@ components:
           maximum: 1000000
           description: >-
             What a worker earns for each job, or item of a batch, that succeeds. A change applies within about a second.
-            Live jobs earn nothing. It is a record, and no payment.
+            It is a record, and no payment.
 
     RateLimit:
       type: object
@@ -4143,35 +3788,6 @@ components:
       description: A time above zero, such as 500ms, 30s, 5m, 2h, 3d or PT30S.
       pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
 
-    TokenSum:
-      type: object
-      description: What one key has used of one model on one machine.
-      properties:
-        key: {type: string}
-        model: {type: string}
-        machine: {type: string}
-        requests: {type: integer, format: int64}
-        input:
-          type: integer
-          format: int64
-          description: Tokens of the requests.
-        output:
-          type: integer
-          format: int64
-          description: Tokens of the answers.
-      required: [input, key, machine, model, output, requests]
-
-    TokenUsage:
-      type: object
-      description: The 1 000 largest sums, the largest first.
-      properties:
-        items: {type: array, items: {$ref: "#/components/schemas/TokenSum"}}
-        tokensPerDay:
-          type: [integer, "null"]
-          format: int64
-          description: The limit of the key that asks; null if it has none.
-      required: [items, tokensPerDay]
-
     WorkTotal:
       type: object
       description: Sum over outcomes with a result.
@@ -4259,21 +3875,6 @@ components:
           type: object
           additionalProperties: {type: string}
           description: The work types that it is unable to do at the moment, each with the reason, such as a full disk.
-        models:
-          type: array
-          description: Language models that it serves now.
-          items: {type: string}
-        modelServer:
-          type: [string, "null"]
-          description: Name of its server for language models; null without one, and for any other than Ollama.
-        freeMemoryMb:
-          type: [integer, "null"]
-          format: int64
-          description: Memory that a model could use, in MiB; null if unknown.
-        freeGpuMemoryMb:
-          type: [integer, "null"]
-          format: int64
-          description: Free memory of its NVIDIA GPUs together, in MiB; null without such a GPU or a model server.
         attributes:
           type: object
           additionalProperties: {type: string}
@@ -4301,7 +3902,7 @@ components:
         reach:
           anyOf: [{$ref: "#/components/schemas/Reach"}, {type: "null"}]
           description: Null for a peer that was never dialled from here, and for this peer while it cannot tell.
-      required: [attributes, capabilities, freeGpuMemoryMb, freeMemoryMb, lastSeen, load, modelServer, models, name, obstacles, peerId, reach, self, version, workTypes]
+      required: [attributes, capabilities, lastSeen, load, name, obstacles, peerId, reach, self, version, workTypes]
 
     Reach:
       type: object

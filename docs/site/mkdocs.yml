@@ -65,7 +65,7 @@ nav:
           - guides/choosing-a-worker.md
           - guides/command-line.md
           - guides/web-ui.md
-          - guides/crawls.md
+          - guides/scraping.md
           - guides/language-models.md
       - Java and Spring Boot:
           - guides/spring-boot.md

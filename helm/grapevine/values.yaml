@@ -32,9 +32,6 @@ requester:
     retention:
       whenDeleted: Retain
       whenScaled: Retain
-  # The API for language models. It is on by itself if a pool has that feature,
-  # so set it only for workers outside of this release.
-  models: false
   # With storage.url, a stopping requester still accepts jobs for this time, while its clients move to the others.
   # Raise it for a load balancer that needs longer.
   stopDelaySeconds: 5
@@ -53,6 +50,8 @@ storage:
 workers:
   default:
     replicas: 2
+    scraper: true
+    models: true
   # scrapers:
   #   replicas: 5
   #   workTypes: [web-scrape]
@@ -62,11 +61,13 @@ poolDefaults:
   replicas: 1
   # Your own image with its tag, which runs "grapevine work" as docs/examples/python-worker does. Empty: Grapevine's image.
   image: ""
-  # The work types that the pool does. Empty: all that it knows.
+  # The work types that the pool does. Empty: echo, those that you configure, and those that scraper and models turn on.
   workTypes: []
   # Processors of one worker for jobs. 0: all that the container may use.
   processors: 0
-  # Whether the workers offer language models. They find a model server that runs as a sidecar by themselves.
+  # Whether the workers offer the work type web-scrape.
+  scraper: false
+  # Whether the workers offer the work type inference. They find a model server that runs as a sidecar by themselves.
   models: false
   # A HorizontalPodAutoscaler, which replaces replicas. The other fields are those of its spec.
   autoscaling:

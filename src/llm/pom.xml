@@ -12,7 +12,7 @@
 
   <artifactId>grapevine-llm</artifactId>
   <name>Grapevine LLM</name>
-  <description>The feature that shares language models behind the APIs of OpenAI, Anthropic and Ollama.</description>
+  <description>The work type that asks a local language model.</description>
 
   <properties>
     <maven.compiler.proc>full</maven.compiler.proc>

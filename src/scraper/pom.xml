@@ -12,7 +12,7 @@
 
   <artifactId>grapevine-scraper</artifactId>
   <name>Grapevine scraper</name>
-  <description>The feature that fetches web pages and crawls sites.</description>
+  <description>The work type that fetches a web page.</description>
 
   <properties>
     <maven.compiler.proc>full</maven.compiler.proc>
@@ -38,14 +38,4 @@
     <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-peer</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-service</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>io.github.ascopes</groupId><artifactId>protobuf-maven-plugin</artifactId>
-        <!-- Without the gRPC generator of the parent. -->
-        <configuration><plugins combine.self="override"/></configuration>
-      </plugin>
-    </plugins>
-  </build>
 </project>

@@ -26,6 +26,7 @@ workers:
         mountPath: /grapevine/words
         readOnly: true
   scrapers:
+    scraper: true
     workTypes: [web-scrape]
     processors: 8
     resources:

@@ -140,14 +140,11 @@ A variable would hide the user's own setting, so it is left out if that appears 
 {{- toYaml $pools }}
 {{- end }}
 
-{{/* The group of the requesters. They have the API for models if any pool has that feature. */}}
+{{/* The group of the requesters. */}}
 {{- define "grapevine.requester" -}}
 {{- $requester := mergeOverwrite (deepCopy .Values.requester) (dict
       "role" "requester"
       "name" (printf "%s-requester" (include "grapevine.fullname" .))
       "kind" "StatefulSet") }}
-{{- range include "grapevine.pools" . | fromYamlArray }}
-{{- $_ := set $requester "models" (or $requester.models .models) }}
-{{- end }}
 {{- include "grapevine.group" (list . (dict "grapevine/role" "requester") $requester) }}
 {{- end }}

@@ -95,8 +95,14 @@ spec:
           value: "false"
         - name: GRAPEVINE_JOBS_DRAINLIMIT
           value: {{ $drainLimit }}s
+        {{- if $group.scraper }}
+        - name: GRAPEVINE_SCRAPER_ENABLED
+          value: "true"
+        {{- end }}
+        {{- if $group.models }}
         - name: GRAPEVINE_LLM_ENABLED
-          value: {{ $group.models | default false | quote }}
+          value: "true"
+        {{- end }}
         {{- with $group.processors }}
         - name: GRAPEVINE_WORKER_PROCESSORS
           value: {{ . | quote }}

@@ -14,7 +14,7 @@ class Options(TypedDict, total=False):
     timeout: str | timedelta
     labels: Mapping[str, str]
     max_attempts: int
-    delivery: Literal["AT_LEAST_ONCE", "AT_MOST_ONCE", "LIVE"]
+    delivery: Literal["AT_LEAST_ONCE", "AT_MOST_ONCE"]
     requirements: Mapping[str, Sequence[Mapping[str, Any]]]
     policy: Literal["SOONEST", "FAIR"]
     priority: Literal["HIGH", "NORMAL", "LOW"]

@@ -17,7 +17,6 @@ BEYOND_SCHEMAS = re.compile(
             r"names an unknown machine",
             r"which is no stored job or batch",
             # They relate two parameters, or a parameter and the body.
-            r"since so many start",
             r"must not differ from the type in the body",
             r'"parameter":"type","detail":"is required',
             r"must name each label once",
@@ -36,13 +35,12 @@ BEYOND_SCHEMAS = re.compile(
             # No pattern says which cron expressions ever come due, or which time zones Java knows.
             r'"pointer":"/(cron|zone)"',
             # Each work type has its own schema for payloads.
-            r'"pointer":"(/job|/jobs/[0-9]+)?/(payload|items/[0-9]+|page)[/"]',
+            r'"pointer":"(/job|/jobs/[0-9]+)?/(payload|items/[0-9]+)[/"]',
             # No pattern says which URLs can be parsed, or which addresses callbacks may reach.
             r"must be an absolute http or https URL",
             r'"(pointer|parameter)":"(/job|/jobs/[0-9]+)?/?callback"',
             # An empty string of lines is sent as no body at all.
             r"The batch has no items",
-            r"must have at least one URL",
         ]
     )
 )

@@ -198,8 +198,6 @@ class Cluster:
             "network.key-file": self.key_file,
             "network.mdns": False,
             "network.port-mapping": False,
-            "llm.enabled": False,
-            "scraper.enabled": False,
             "access.keys.client.key": API_KEY,
             "access.keys.client.right": "submit",
             "access.keys.operator.key": ADMIN_KEY,

@@ -25,7 +25,7 @@ LIMIT_MB = 1024
 MEGABYTE = b"x" * (1 << 20)
 # Beyond the limits for bytes, tags, text and links.
 PAGE = b"<title>Large</title>" + b"".join(b'<p>%s<a href="/%d">on</a>' % (b"word " * 25, n) for n in range(140_000))
-WORDS = b'data: {"choices":[{"index":0,"delta":{"content":"%s"}}]}\n\n' % (b"word " * 200)
+COMPLETION = b'{"choices":[{"index":0,"message":{"content":"%s"}}]}' % (b"word " * 200_000)
 
 
 class Endpoint(BaseHTTPRequestHandler):
@@ -44,7 +44,7 @@ class Endpoint(BaseHTTPRequestHandler):
         if "mb" in body:
             self.answer("application/json", b'"', *[MEGABYTE] * body["mb"], b'"')
         else:
-            self.answer("text/event-stream", *[WORDS] * 1000, b"data: [DONE]\n\n")
+            self.answer("application/json", COMPLETION)
 
     def answer(self, media_type, *parts):
         self.send_response(200)
@@ -137,9 +137,8 @@ class LimitedPeer(Peer):
         return "right" if ends == [True] * count else "items failed"
 
     def chat(self, prompt):
-        body = b'{"model":"large","stream":true,"messages":[{"role":"user","content":"%s"}]}' % prompt
-        answer = self.post("/v1/chat/completions", body)
-        return "right" if answer.read().count(b"word ") == 200_000 else f"chat {answer.status}"
+        body = b'{"model":"large","messages":[{"role":"user","content":"%s"}]}' % prompt
+        return self.job(b"inference", b'{"url":"/v1/chat/completions","body":%s}' % body)
 
     def listen(self, number):
         """Opens an event stream and never reads it. One address gets a quarter of the streams."""
@@ -181,7 +180,9 @@ def test_peers_stay_within_the_memory_of_a_pod(options, tmp_path, cleanup):
     work = [
         f"--grapevine.http.endpoints.large.url={site}/",
         "--grapevine.http.endpoints.large.concurrency=50",
+        "--grapevine.llm.enabled=true",
         f"--grapevine.inference.servers={site}",
+        "--grapevine.scraper.enabled=true",
         "--grapevine.web-scrape.interval=0",
         f"--grapevine.web-scrape.allowed-networks=127.0.0.1/32:{endpoint.server_port}",
     ]

@@ -233,14 +233,11 @@ def disk():
 
 
 def hang():
-    """An endpoint and a model server are frozen."""
-    models = pc.serve(11434)
-    for process, subject in (endpoint, "work type slow"), (models, "model server"):
-        process.send_signal(signal.SIGSTOP)
-        pc.finds(f"WARNING {subject} .*does not answer.*restart it")
-        process.send_signal(signal.SIGCONT)
-        pc.is_healthy()
-    models.kill()
+    """An endpoint is frozen."""
+    endpoint.send_signal(signal.SIGSTOP)
+    pc.finds("WARNING work type slow .*does not answer.*restart it")
+    endpoint.send_signal(signal.SIGCONT)
+    pc.is_healthy()
 
 
 def sleep():

@@ -1,8 +1,10 @@
 # A network of four peers in one process, for trying things out: this one asks, three others work.
 spring:
   config:
-    # The settings of a feature are unknown in a build without it, so the feature brings its own.
-    import: optional:classpath:io/grapevine/scraper/local.yaml
+    # The settings of a built-in work type are unknown in a build without it, so each brings its own.
+    import:
+      - optional:classpath:io/grapevine/llm/local.yaml
+      - optional:classpath:io/grapevine/scraper/local.yaml
 grapevine:
   roles: requester
   access:

@@ -31,7 +31,7 @@ class PackageArrows {
   /** The interface of work types, without the packages below it. */
   private static final String WORK = BASE + "work";
 
-  private static final String[] FEATURES = {named("llm"), named("scraper")};
+  private static final String[] BUILT_IN_WORK = {named("llm"), named("scraper")};
 
   private static final String[] HTTP_WORK = {
     WORK, "job", "work.http", "org.apache.hc", "tools.jackson", "org.slf4j"
@@ -160,12 +160,10 @@ class PackageArrows {
           .resideInAnyPackage("..jackson..");
 
   @ArchTest
-  static final ArchRule onlyTheConfigurationAndFeaturesSeeTheRunningPeer =
+  static final ArchRule onlyTheConfigurationSeesTheRunningPeer =
       noClasses()
           .that()
           .resideOutsideOfPackages(named("coordination.peer"), named("starter"), named("service"))
-          .and()
-          .resideOutsideOfPackages(FEATURES)
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(named("coordination.peer"));
@@ -242,6 +240,16 @@ class PackageArrows {
               "libp2p.resources"));
 
   @ArchTest
+  static final ArchRule llmAndScraperUseOnlyWorkHttpOfTheModuleService =
+      noClasses()
+          .that()
+          .resideInAnyPackage(BUILT_IN_WORK)
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(
+              named("rest"), named("service"), named("callback"), named("work.command"));
+
+  @ArchTest
   static final ArchRule commandSeesTheInterface =
       only(
           "work.command",
@@ -303,7 +311,7 @@ class PackageArrows {
               named("dashboard"),
               named("service"))
           .and()
-          .resideOutsideOfPackages(FEATURES)
+          .resideOutsideOfPackages(BUILT_IN_WORK)
           .and()
           .doNotHaveSimpleName("Cron") // It uses Spring's parser as a library.
           .should()
@@ -311,12 +319,10 @@ class PackageArrows {
           .resideInAnyPackage("org.springframework..");
 
   @ArchTest
-  static final ArchRule onlyObservabilityAndFeaturesKnowMicrometer =
+  static final ArchRule onlyObservabilityAndTheConfigurationKnowMicrometer =
       noClasses()
           .that()
           .resideOutsideOfPackages(named("observability"), named("starter"), named("service"))
-          .and()
-          .resideOutsideOfPackages(FEATURES)
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("io.micrometer..");

@@ -98,15 +98,6 @@ class CopyPageIT extends PageFixture {
   }
 
   @Test
-  void copyRunsLive() {
-    editCopy(callApi("POST", "jobs", "{type: 'transcribe', payload: 1}"));
-
-    browser.click("Run live");
-
-    browser.see("Good morning");
-  }
-
-  @Test
   void optionThatOnlyTheContractKnowsIsCopied() {
     String requests =
         browser.script(

@@ -17,7 +17,6 @@ import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import javax.imageio.ImageIO;
 import org.junit.jupiter.api.AfterAll;
@@ -30,21 +29,15 @@ class JobPageIT extends PageFixture {
 
   private static HttpServer server;
 
-  /** The gpu-box has an endpoint that streams, and one that fails. */
+  /** The gpu-box has an endpoint that fails. */
   @BeforeAll
   static void startGpuBox() throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
-    serve("/count", 200, "application/x-ndjson", "{\"step\":\"one\"}\n", "{\"step\":\"two\"}\n");
-    serve("/train", 400, "text/plain", "Traceback:\n  File train.py\nCUDA out of memory", "");
+    serve("/train", 400, "text/plain", "Traceback:\n  File train.py\nCUDA out of memory");
     server.start();
     String url = "http://127.0.0.1:" + server.getAddress().getPort();
-    start(
-        "gpu-box",
-        0,
-        "requester,worker",
-        "--grapevine.http.endpoints.count=" + url + "/count",
-        "--grapevine.http.endpoints.train=" + url + "/train");
+    start("gpu-box", 0, "requester,worker", "--grapevine.http.endpoints.train=" + url + "/train");
     awaitMachines();
   }
 
@@ -264,32 +257,6 @@ class JobPageIT extends PageFixture {
   }
 
   @Test
-  void liveJobSaysWhyItWaits() {
-    openForm("ehco");
-
-    browser.click("Run live");
-
-    browser.see("No machine does `ehco`");
-    browser.click("Stop");
-    browser.see("Stopped.");
-  }
-
-  @Test
-  void stopCancelsALiveJobAndKeepsItsOutput() {
-    gate = new CountDownLatch(1);
-    openForm("count");
-    browser.click("Run live");
-    browser.see("{\"step\":\"one\"}");
-
-    browser.click("Stop");
-
-    browser.see("Stopped.");
-    assertThat(browser.textOf(".result td")).isEqualTo("one");
-    openLiveJob();
-    browser.see("Cancelled after");
-  }
-
-  @Test
   void markdownIsFormattedAndLoadsNothing() {
     openResult(
         "text/markdown",
@@ -327,6 +294,9 @@ class JobPageIT extends PageFixture {
 
     openResult(Content.JSON, "[{\"a\":12345678901234567890},{\"b\":[1]}]");
     assertThat(texts(".result :is(th, td)")).isEqualTo("a|b|12345678901234567890|||[1]");
+
+    openResult("application/x-ndjson", "{\"step\":\"one\"}\n{\"step\":\"two\"}\n");
+    assertThat(texts(".result :is(th, td)")).isEqualTo("step|one|two");
   }
 
   @Test
@@ -375,10 +345,6 @@ class JobPageIT extends PageFixture {
     browser.see("Work type");
   }
 
-  private static void openLiveJob() {
-    browser.open(browser.script("return document.querySelector('form a').href"));
-  }
-
   private static void openResult(String mediaType, String text) {
     openResult(Content.of(mediaType, text.getBytes(UTF_8)));
   }
@@ -410,8 +376,7 @@ class JobPageIT extends PageFixture {
     return peer("laptop").getBean(Peer.class);
   }
 
-  /** Answers with the beginning at once, and with the rest when the gate is open. */
-  private static void serve(String path, int status, String type, String beginning, String rest) {
+  private static void serve(String path, int status, String type, String body) {
     server.createContext(
         path,
         exchange -> {
@@ -419,14 +384,7 @@ class JobPageIT extends PageFixture {
             exchange.getRequestBody().readAllBytes();
             exchange.getResponseHeaders().set("Content-Type", type);
             exchange.sendResponseHeaders(status, 0);
-            exchange.getResponseBody().write(beginning.getBytes(UTF_8));
-            exchange.getResponseBody().flush();
-            if (!rest.isEmpty()) {
-              gate.await();
-              exchange.getResponseBody().write(rest.getBytes(UTF_8));
-            }
-          } catch (InterruptedException stopping) {
-            Thread.currentThread().interrupt();
+            exchange.getResponseBody().write(body.getBytes(UTF_8));
           }
         });
   }

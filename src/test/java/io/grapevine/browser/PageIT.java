@@ -344,14 +344,6 @@ class PageIT extends PageFixture {
   }
 
   @Test
-  void tabsOfFeaturesThatNoMachineOffersAreHidden() {
-    browser.open(page("laptop"));
-    browser.see("this one");
-
-    assertThat(browser.textOf("nav")).contains("Queues").doesNotContain("Models");
-  }
-
-  @Test
   void cancelledJobIsShownAsCancelled() {
     gate = new CountDownLatch(1);
     browser.open(page("laptop") + "#/jobs/" + submit("transcribe"));

@@ -364,23 +364,26 @@ class HelmChartTest {
   }
 
   @Test
-  void modelsAreOffByDefault() {
+  void defaultPoolOffersBothBuiltInWorkTypes() {
     List<JsonNode> objects = helm.render();
 
-    for (JsonNode peers : List.of(one(objects, "StatefulSet"), one(objects, "Deployment"))) {
-      assertThat(environment(peers, "GRAPEVINE_LLM_ENABLED")).isEqualTo("false");
+    for (String enabled : List.of("GRAPEVINE_LLM_ENABLED", "GRAPEVINE_SCRAPER_ENABLED")) {
+      assertThat(environment(one(objects, "Deployment"), enabled)).isEqualTo("true");
+      assertThat(environment(one(objects, "StatefulSet"), enabled)).isEmpty();
     }
   }
 
   @Test
-  void modelsAreOnInTheirPoolAndAtTheRequester() {
+  void otherPoolOffersOnlyTheBuiltInWorkTypeThatItEnables() {
     List<JsonNode> objects = render("pools");
-    String models = "GRAPEVINE_LLM_ENABLED";
+    List<String> pools = List.of("gpu", "scrapers", "words");
 
-    assertThat(environment(pool(objects, "gpu"), models)).isEqualTo("true");
-    assertThat(environment(one(objects, "StatefulSet"), models)).isEqualTo("true");
-    assertThat(environment(pool(objects, "words"), models)).isEqualTo("false");
-    assertThat(environment(requester("requester.models=true"), models)).isEqualTo("true");
+    assertThat(pools)
+        .map(name -> environment(pool(objects, name), "GRAPEVINE_LLM_ENABLED"))
+        .containsExactly("true", "", "");
+    assertThat(pools)
+        .map(name -> environment(pool(objects, name), "GRAPEVINE_SCRAPER_ENABLED"))
+        .containsExactly("", "true", "");
   }
 
   @Test

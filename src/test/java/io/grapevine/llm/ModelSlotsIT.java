@@ -5,7 +5,6 @@ import static java.util.Collections.nCopies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.llm.worker.FakeServer;
 import io.grapevine.service.GrapevineService;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -17,7 +16,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterAll;
@@ -27,8 +25,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import tools.jackson.databind.JsonNode;
@@ -37,6 +33,9 @@ import tools.jackson.databind.json.JsonMapper;
 /**
  * Two whole peers: one beside Ollama with three slots, one beside two llama.cpp with four and one.
  * The model servers answer when the test lets them.
+ *
+ * <p>A requester sends jobs ahead to a worker once such jobs have ended quickly there. Each test
+ * that expects a job to wait at its requester therefore asks for the model by an alias of its own.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("nightly")
@@ -55,13 +54,12 @@ class ModelSlotsIT {
     FakeServer ollama =
         new FakeServer()
             .json("/api/version", "{\"version\":\"0.40\"}")
-            .json("/api/tags", "{\"models\":[{\"name\":\"m\"}]}")
-            .json("/api/show", "{}");
+            .json("/api/tags", "{\"models\":[{\"name\":\"m\"},{\"name\":\"rare\"}]}");
     FakeServer large = FakeServer.withModel("m").json("/props", "{\"total_slots\":4}");
     FakeServer small = FakeServer.withModel("m");
     servers.addAll(List.of(ollama, large, small));
     for (FakeServer server : servers) {
-      server.stream(
+      server.slowJson(
           CHAT,
           out -> {
             answers.acquire();
@@ -75,7 +73,11 @@ class ModelSlotsIT {
         "--grapevine.network.bootstrap=" + get("/api/v1/network").at("/addresses/0").asString());
     await()
         .atMost(PATIENCE)
-        .untilAsserted(() -> assertThat(get("/v1/models").toString()).contains("attic", "cellar"));
+        .untilAsserted(
+            () ->
+                assertThat(get("/api/v1/workers").path("items"))
+                    .filteredOn(worker -> worker.path("workTypes").toString().contains("inference"))
+                    .hasSize(2));
   }
 
   @BeforeEach
@@ -91,21 +93,16 @@ class ModelSlotsIT {
     peers.reversed().forEach(ConfigurableApplicationContext::close);
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void eightChatsUseEightSlotsAndTheNinthWaitsAtItsRequester(boolean isSamePrompt) {
-    answers.release();
-    assertSuccess(post(CHAT, chat("m", "Hi"))); // One server now has this conversation cached.
-    forgetRequests();
-
+  @Test
+  @Tag("slow")
+  void eightChatsUseEightSlotsAndTheNinthWaitsAtItsRequester() {
     List<CompletableFuture<HttpResponse<String>>> chats = new ArrayList<>();
     for (int number = 0; number < SLOTS; number++) {
-      chats.add(post(CHAT, chat("m", isSamePrompt ? "Hi" : "Hi " + number)));
+      chats.add(submit(CHAT, chat("chat", "Hi " + number)));
     }
     awaitChats(SLOTS);
-    chats.add(post(CHAT, chat("M:latest", "Hi")));
+    chats.add(submit(CHAT, chat("Chat:latest", "Hi")));
     awaitWaitingChat();
-    assertSuccess(post("/api/show", "{\"model\":\"m\"}"));
 
     assertThat(servers).map(server -> chats(server).size()).containsExactly(3, 4, 1);
     answers.release(chats.size());
@@ -113,19 +110,19 @@ class ModelSlotsIT {
   }
 
   @Test
-  void lastingErrorCostsOneCallForEachMachineAndNamesThem() {
-    servers.forEach(server -> server.answer("/v1/rerank", 500, Map.of(), "no ranks"));
+  void callThatNoServerHasIsTriedOnceAtEachMachine() {
     // The requester must know both machines, however late their bids come.
     List<CompletableFuture<HttpResponse<String>>> chats = new ArrayList<>();
-    nCopies(SLOTS, chat("m", "Hi")).forEach(chat -> chats.add(post(CHAT, chat)));
+    nCopies(SLOTS, chat("m", "Hi")).forEach(chat -> chats.add(submit(CHAT, chat)));
     awaitChats(SLOTS);
     answers.release(SLOTS);
     chats.forEach(ModelSlotsIT::assertSuccess);
 
-    HttpResponse<String> response = post("/v1/rerank", "{\"model\":\"m\"}").join();
+    JsonNode job = json(submit("/v1/rerank", "{\"model\":\"m\"}"));
 
-    assertThat(response.body()).contains("attic", "cellar", "no ranks").doesNotContain("…");
-    assertThat(response.headers().firstValue("X-Should-Retry")).contains("false");
+    assertThat(job.path("status").asString()).isEqualTo("FAILED");
+    assertThat(job.path("attempts").toString()).contains("attic", "cellar");
+    assertThat(job.at("/failure/detail").asString()).contains("does not have this call");
     assertThat(servers)
         .flatMap(FakeServer::requests)
         .filteredOn(one -> one.startsWith("/v1/rerank"))
@@ -134,25 +131,40 @@ class ModelSlotsIT {
 
   @Test
   @Tag("slow")
-  void conversationStaysAtItsServer() {
-    for (int turn = 0; turn < 6; turn++) {
+  void chatRunsAtTheServerThatHasItsModel() {
+    for (int number = 0; number < 6; number++) {
       answers.release();
-      assertSuccess(post(CHAT, chat("m", "Stay")));
+      assertSuccess(submit(CHAT, chat("rare", "Hi")));
     }
 
-    assertThat(servers).map(server -> chats(server).size()).containsExactlyInAnyOrder(6, 0, 0);
+    assertThat(servers).map(server -> chats(server).size()).containsExactly(6, 0, 0);
   }
 
   @Test
-  void chatWaitsForOneItemOfABatchAtMost() {
+  @Tag("slow")
+  void answerLargerThanAMegabyteIsStoredAsTheResult() throws Exception {
+    String answer = "{\"data\":[%s1]}".formatted("0.5,".repeat(500_000));
+    servers.forEach(server -> server.json("/v1/embeddings", answer));
+
+    String id = json(submit("/v1/embeddings", "{\"model\":\"m\"}")).path("id").asString();
+
+    assertThat(get("/api/v1/jobs/" + id + "/result")).hasToString(answer);
+  }
+
+  @Test
+  void chatWithHighPriorityWaitsForOneItemOfABatchAtMost() {
     int items = 40;
-    String item = "{\"url\":\"%s\",\"body\":%s}".formatted(CHAT, chat("m", "item"));
+    String item = payload(CHAT, chat("batch", "item"));
     CompletableFuture<HttpResponse<String>> batch =
         post(
             "/api/v1/batches",
             "{\"type\":\"inference\",\"items\":%s}".formatted(nCopies(items, item)));
     awaitChats(SLOTS);
-    CompletableFuture<HttpResponse<String>> chat = post(CHAT, chat("m", "urgent"));
+    CompletableFuture<HttpResponse<String>> chat =
+        post(
+            "/api/v1/jobs",
+            "{\"type\":\"inference\",\"priority\":\"HIGH\",\"payload\":%s}"
+                .formatted(payload(CHAT, chat("batch", "urgent"))));
     awaitWaitingChat();
 
     answers.release(2);
@@ -175,6 +187,8 @@ class ModelSlotsIT {
                 "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
                 "--grapevine.storage.url=memory",
                 "--grapevine.identity.key-file=" + home.resolve("peer.key"),
+                "--grapevine.llm.enabled=true",
+                "--grapevine.inference.aliases=chat=m,batch=m",
                 "--grapevine.inference.servers=" + modelServers,
                 option));
   }
@@ -206,7 +220,21 @@ class ModelSlotsIT {
   }
 
   private static void assertSuccess(CompletableFuture<HttpResponse<String>> response) {
-    assertThat(response.join().statusCode()).as(response.join().body()).isEqualTo(200);
+    JsonNode job = json(response);
+    assertThat(job.path("status").asString()).as(job.toString()).isEqualTo("SUCCEEDED");
+  }
+
+  private static JsonNode json(CompletableFuture<HttpResponse<String>> response) {
+    return JsonMapper.shared().readTree(response.join().body());
+  }
+
+  private static String payload(String url, String body) {
+    return "{\"url\":\"%s\",\"body\":%s}".formatted(url, body);
+  }
+
+  private CompletableFuture<HttpResponse<String>> submit(String url, String body) {
+    return post(
+        "/api/v1/jobs", "{\"type\":\"inference\",\"payload\":%s}".formatted(payload(url, body)));
   }
 
   private JsonNode get(String path) throws Exception {

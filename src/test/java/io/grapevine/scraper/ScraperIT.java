@@ -30,7 +30,7 @@ import org.springframework.test.context.DynamicPropertySource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The feature in the service, with the settings that it adds to the profile {@code local}. */
+/** The scraper in the service, with the settings that it adds to the profile {@code local}. */
 @SpringBootTest(
     classes = GrapevineService.class,
     webEnvironment = SpringBootTest.WebEnvironment.DEFINED_PORT,
@@ -39,8 +39,6 @@ import tools.jackson.databind.json.JsonMapper;
       "grapevine.access.key-file=target/web-it/access.key",
       "grapevine.access.keys.ann.key=" + ScraperIT.ANN,
       "grapevine.access.keys.ann.right=submit",
-      "grapevine.access.keys.bob.key=" + ScraperIT.BOB,
-      "grapevine.access.keys.bob.right=submit",
       "grapevine.identity.key-file=target/web-it/peer.key",
       "grapevine.storage.url=memory",
       "grapevine.web-scrape.interval=0"
@@ -50,7 +48,6 @@ import tools.jackson.databind.json.JsonMapper;
 @Tag("nightly")
 class ScraperIT {
   static final String ANN = "ann-0123456789abcdef";
-  static final String BOB = "bob-0123456789abcdef";
   private static final List<String> WORKERS = List.of("worker-1", "worker-2", "worker-3");
 
   @LocalServerPort private int port;
@@ -68,7 +65,7 @@ class ScraperIT {
   void awaitWorkers() {
     await()
         .atMost(Duration.ofMinutes(1))
-        .until(() -> get("workers", ANN).body(), all -> WORKERS.stream().allMatch(all::contains));
+        .until(() -> get("workers").body(), all -> WORKERS.stream().allMatch(all::contains));
   }
 
   @Test
@@ -77,7 +74,7 @@ class ScraperIT {
     JsonNode job = post("jobs", "{'type':'web-scrape','payload':{'url':'%s'}}".formatted(root()));
 
     assertThat(job.path("status").asString()).isEqualTo("SUCCEEDED");
-    assertThat(get("jobs/" + job.path("id").asString() + "/result", ANN).body())
+    assertThat(get("jobs/" + job.path("id").asString() + "/result").body())
         .contains("\"title\":\"Grapevine\"");
   }
 
@@ -94,17 +91,6 @@ class ScraperIT {
     assertThat(job.at("/failure/detail").asString()).contains("leads to a private address");
   }
 
-  @Test
-  void crawlIsShownOnlyToItsSubmitter() throws Exception {
-    JsonNode crawl = post("crawls", "{'urls':['%s'],'depth':0}".formatted(root()));
-    String path = "crawls/" + crawl.path("id").asString();
-
-    assertThat(crawl.path("kind").asString()).isEqualTo("crawl");
-    assertThat(get(path + "/results", ANN).body()).contains("\"title\":\"Grapevine\"");
-    assertThat(get(path, BOB).statusCode()).isBetween(403, 404);
-    assertThat(get(path + "/results", BOB).statusCode()).isBetween(403, 404);
-  }
-
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -113,14 +99,13 @@ class ScraperIT {
           """
           jobs                    | result  | {'type':'web-scrape','payload':{'url':'%s',%s}}
           batches?type=web-scrape | results | {'url':'%s',%s}
-          crawls                  | results | {'urls':['%s'],'depth':0,'page':{%s}}
           """)
-  void headersAreHiddenFromReadersAndErasedAfterTheEnd(String path, String result, String body)
+  void headersAreHiddenFromReadersButStayStored(String path, String result, String body)
       throws Exception {
     String headers = "'headers':{'Cookie':'id=hush','proxy-authorization':'Basic hush'}";
     String id = post(path, body.formatted(root(), headers)).path("id").asString();
 
-    assertThat(get("jobs/" + id + "/payload", ANN).body())
+    assertThat(get("jobs/" + id + "/payload").body())
         .contains(root(), "\"Cookie\":\"***\"")
         .doesNotContain("hush");
     JobId job = JobId.parse(id).orElseThrow();
@@ -128,27 +113,28 @@ class ScraperIT {
         peer.store().trees().endedAfter(job, 0).stream().map(JobTrees.Ended::job).toList();
     assertThat(children).hasSize(path.equals("jobs") ? 0 : 1);
     for (JobId stored : Stream.concat(Stream.of(job), children.stream()).toList()) {
-      await()
-          .atMost(Duration.ofMinutes(1))
-          .until(() -> !peer.store().payload(stored).orElseThrow().bytes().text().contains("hush"));
+      assertThat(get("jobs/" + stored + "/payload").body()).contains(root()).doesNotContain("hush");
+      assertThat(storedPayload(stored)).contains("id=hush");
     }
-    assertThat(get(path.split("\\?", -1)[0] + "/" + id + "/" + result, ANN).body())
+    assertThat(get(path.split("\\?", -1)[0] + "/" + id + "/" + result).body())
         .contains("\"title\":\"Grapevine\"");
   }
 
   @Test
-  void failedJobIsRetriedOnceUnlessItsHeadersWereErased() throws Exception {
-    String job = "{'type':'web-scrape','maxAttempts':1,'payload':{'url':'http://10.1.2.3/'%s}}";
-    String plain = post("jobs", job.formatted("")).path("id").asString();
-    String secret =
-        post("jobs", job.formatted(",'headers':{'Cookie':'a=b'}")).path("id").asString();
+  void failedJobIsRetriedOnceWithItsRealHeaders() throws Exception {
+    String page = "{'url':'http://10.1.2.3/','headers':{'Cookie':'id=hush'}}";
+    String id =
+        post("jobs", "{'type':'web-scrape','maxAttempts':1,'payload':%s}".formatted(page))
+            .path("id")
+            .asString();
 
-    JsonNode retry = post("jobs/" + plain + "/retry", "");
-    assertThat(retry.path("retryOf").asString()).isEqualTo(plain);
-    assertThat(post("jobs/" + plain + "/retry", "").path("id")).isEqualTo(retry.path("id"));
-    assertThat(get("jobs/" + plain, ANN).body()).contains("\"retriedBy\":" + retry.path("id"));
-    assertThat(post("jobs/" + secret + "/retry", "").path("detail").asString())
-        .contains("secrets of the job were erased");
+    JsonNode retry = post("jobs/" + id + "/retry", "");
+
+    assertThat(retry.path("retryOf").asString()).isEqualTo(id);
+    assertThat(post("jobs/" + id + "/retry", "").path("id")).isEqualTo(retry.path("id"));
+    assertThat(get("jobs/" + id).body()).contains("\"retriedBy\":" + retry.path("id"));
+    assertThat(storedPayload(JobId.parse(retry.path("id").asString()).orElseThrow()))
+        .contains("id=hush");
   }
 
   @Test
@@ -160,6 +146,10 @@ class ScraperIT {
         .contains("/payload/headers/Cookie", "hidden");
   }
 
+  private String storedPayload(JobId job) {
+    return peer.store().payload(job).orElseThrow().bytes().text();
+  }
+
   private String root() {
     return "http://127.0.0.1:" + port + "/";
   }
@@ -167,19 +157,19 @@ class ScraperIT {
   private JsonNode post(String path, String json) throws Exception {
     String type = path.startsWith("batches") ? "application/x-ndjson" : "application/json";
     HttpRequest.Builder request =
-        to(path, ANN)
+        to(path)
             .headers("Content-Type", type, "Prefer", "wait=30")
             .POST(HttpRequest.BodyPublishers.ofString(json.replace('\'', '"')));
     return JsonMapper.shared().readTree(send(request).body());
   }
 
-  private HttpResponse<String> get(String path, String key) throws Exception {
-    return send(to(path, key));
+  private HttpResponse<String> get(String path) throws Exception {
+    return send(to(path));
   }
 
-  private HttpRequest.Builder to(String path, String key) {
+  private HttpRequest.Builder to(String path) {
     return HttpRequest.newBuilder(URI.create(root() + "api/v1/" + path))
-        .header("Authorization", "Bearer " + key);
+        .header("Authorization", "Bearer " + ANN);
   }
 
   private static HttpResponse<String> send(HttpRequest.Builder request) throws Exception {

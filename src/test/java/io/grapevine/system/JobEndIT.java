@@ -118,14 +118,12 @@ class JobEndIT {
   }
 
   @Test
-  void callbackIsRefusedForAPrivateAddressAndForALiveJob() throws Exception {
+  void callbackIsRefusedForAPrivateAddress() throws Exception {
     String job = "{\"type\":\"echo\",\"payload\":1,\"callback\":\"%s\"}";
 
     assertThat(post("first", "jobs", job.formatted("http://10.0.0.1/")).body())
         .contains("400", "/callback", "grapevine.callbacks.allowed-networks")
         .doesNotContain("..");
-    assertThat(post("first", "jobs/live", job.formatted("http://127.0.0.1:8/")).body())
-        .contains("400", "/callback", "live job");
   }
 
   @ParameterizedTest

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.job.WorkType;
-import io.grapevine.job.message.Subtype;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.service.GrapevineService;
@@ -16,7 +15,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -42,21 +40,16 @@ class LivenessIT {
   @LocalServerPort private int port;
   @Autowired private BreakingHandler handler;
 
-  /** The event loop asks each handler for its subtypes once a second. */
+  /** The event loop asks each handler for its readiness once a second. */
   static final class BreakingHandler implements ReadinessReporter {
     final AtomicBoolean isBroken = new AtomicBoolean();
 
     @Override
     public Readiness readiness(Requirements wanted) {
-      return Readiness.READY;
-    }
-
-    @Override
-    public List<Subtype> subtypes() {
       if (isBroken.getAndSet(false)) {
         throw new NoClassDefFoundError("broken on purpose");
       }
-      return List.of();
+      return Readiness.READY;
     }
 
     @Override

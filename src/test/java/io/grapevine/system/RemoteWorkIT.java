@@ -242,7 +242,7 @@ class RemoteWorkIT {
   }
 
   @Test
-  void chainIsRefusedForAForeignJobAnInspectedTypeALiveJobOrBesideAPayload() {
+  void chainIsRefusedForAForeignJobAnInspectedTypeOrBesideAPayload() {
     String source = submit("mirror", "", "mine");
     String job = chained("mirror", source);
 
@@ -250,7 +250,6 @@ class RemoteWorkIT {
             List.of(
                 post("jobs", BEN, "application/json", job),
                 post("jobs", ADA, "application/json", chained("web-scrape", source)),
-                post("jobs/live", ADA, "application/json", job),
                 post("jobs", ADA, "application/json", job.replace("}", ",\"payload\":1}")),
                 post(
                     "jobs",

@@ -2,7 +2,6 @@ package io.grapevine.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JWSAlgorithm;
@@ -105,8 +104,7 @@ class WhoMayIT {
         start(
             "laptop",
             "prometheus:metrics rita:read ben:submit ada:submit root:admin",
-            "--grapevine.roles=requester",
-            "--grapevine.access.open-models=true");
+            "--grapevine.roles=requester");
     Invitation invitation = laptop.getBean(NetworkMembers.class).invite(Rights.FULL);
     JoinClient.join(invitation, identity("nas"), MembershipFile.beside(keyFile("nas")));
     nas =
@@ -153,10 +151,7 @@ class WhoMayIT {
   @ParameterizedTest(name = "{0}: {1}: {2}")
   @MethodSource("cells")
   void cellOfTheTableIsTrue(String column, String action, String cell) {
-    assertThat(cell).matches("(yes|no)[¹²]?");
-    // The table also has a row for a feature, which a build may lack.
-    assumeTrue(
-        !action.contains("models") || ada.get("/page/features.json").body().contains("models"));
+    assertThat(cell).matches("(yes|no)¹?");
     assertThat(attempts(action, user(column))).containsOnly(cell.startsWith("yes"));
   }
 
@@ -185,9 +180,7 @@ class WhoMayIT {
           Stream.of("workers", "work-types", "outcomes")
               .map(path -> user.may("GET", "/api/v1/" + path))
               .toList();
-      case "use language models" -> List.of(user.may("POST", "/v1/embeddings"));
-      case "submit jobs" ->
-          Stream.of(JOBS, JOBS + "/live", BATCHES).map(path -> user.may("POST", path)).toList();
+      case "submit jobs" -> Stream.of(JOBS, BATCHES).map(path -> user.may("POST", path)).toList();
       case "read a job that names it" -> reads(user, named);
       case "cancel a job that names it" -> cancels(user, named);
       case "read the jobs of others" -> reads(user, unnamed);

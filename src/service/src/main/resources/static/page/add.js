@@ -1,8 +1,8 @@
 // Machines that belong to the network: invite one, remove one.
 
 import { call, get } from './api.js';
+import { isDashboard } from './dashboard.js';
 import { h, render } from './dom.js';
-import { features } from './features.js';
 import { peerName } from './format.js';
 import { every } from './updates.js';
 import { remove } from './machine.js';
@@ -35,7 +35,7 @@ export async function show({ element, signal, may }) {
       hasList = administrators.length > 0;
       const isHere = !administrators.length || administrators.some(member => member.self);
       if (!invitation.hasChildNodes()) {
-        render(invitation, features.some(one => one.isDashboard) ? remoteWorker(invitation, !hasList && items.some(member => member.self))
+        render(invitation, isDashboard ? remoteWorker(invitation, !hasList && items.some(member => member.self))
           : !privateNetwork ? firstSteps() : isHere ? offer() : elsewhere(administrators));
       }
       const mayRemove = privateNetwork && isHere && may('admin');

@@ -2,7 +2,6 @@
 
 import { get, logIn, logOut } from './api.js';
 import { h, render } from './dom.js';
-import { features, loadFeatures } from './features.js';
 import * as add from './add.js';
 import * as batch from './batch.js';
 import * as batches from './batches.js';
@@ -55,7 +54,6 @@ async function route() {
   const element = h('div', { class: 'view' });
   main.replaceChildren(element);
   drawNavigation(name);
-  network.addEventListener('change', () => drawNavigation(name), { signal });
   try {
     await view.show({ element, id, parameters, signal, isReturn, may });
   } catch (failure) {
@@ -77,9 +75,7 @@ async function route() {
 
 function drawNavigation(name) {
   const page = { machines: '', add: '' }[name] ?? name;
-  const isOffered = type => network.machines.some(one => one.workTypes.includes(type));
-  const isShown = ([path, , { types } = {}]) => !types || path === page || types.some(isOffered);
-  render(document.getElementById('nav'), PAGES.filter(isShown).map(([path, text]) =>
+  render(document.getElementById('nav'), PAGES.map(([path, text]) =>
     h('a', { href: link(path), 'data-key': path, 'aria-current': path === page && 'page' }, text)));
 }
 
@@ -126,11 +122,6 @@ async function start() {
     location.reload();
   };
   setInterval(() => updates.isOnline && tick(), 1000);
-  await loadFeatures();
-  for (const feature of features) {
-    Object.entries(feature.views ?? {}).forEach(([name, view]) => VIEWS.set(name, view));
-    PAGES.splice(1, 0, ...feature.pages ?? []);
-  }
   addEventListener('hashchange', route);
   if (location.hash.startsWith(LOGIN)) {
     route();

@@ -1,11 +1,10 @@
 // One batch: its progress, why items failed, and its first results.
 
 import { call, decoderFor, get, getBlob } from './api.js';
-import { readItems, retry } from './batch-items.js';
+import { readItems } from './batch-items.js';
 import { progress } from './batches.js';
 import { downloadButton } from './content.js';
 import { h, render } from './dom.js';
-import { aboutKind, aboutType, answerText } from './features.js';
 import { count, plural } from './format.js';
 import { action, age, duration, errorText, heading, isOpen, jobStatus, labels, problem } from './parts.js';
 import { link } from './router.js';
@@ -23,13 +22,11 @@ export async function show({ element, id, signal, may }) {
   let batch;
 
   async function readBatch() {
-    // As a job, a batch has its options.
-    const [counts, job] = await Promise.all([get(path, {}, signal), get('jobs/' + encodeURIComponent(id), {}, signal)]);
-    batch = { ...job, ...counts, workers: job.workers };
+    batch = await get(path, {}, signal);
     return head(batch, may('submit') && (isOpen(batch)
       ? action('Cancel', () => call('POST', path + '/cancel'), { class: 'button quiet danger', 'data-key': 'cancel' })
-      : batch.failed > 0 && action(aboutKind(batch).retryText?.(batch) || 'Retry the failed ones', async () => {
-        location.hash = link('batches/' + (await retry(batch)).id);
+      : batch.failed > 0 && action('Retry the failed ones', async () => {
+        location.hash = link('batches/' + (await call('POST', `jobs/${encodeURIComponent(id)}/retry`)).id);
       }, { class: 'button' })));
   }
 
@@ -61,22 +58,20 @@ export async function show({ element, id, signal, may }) {
   follow(parts.failures, () => batch.failed,
     async () => failures(path, await readItems(id, { failed: true, signal })));
   follow(parts.results, () => Math.min(batch.succeeded, MAX_RESULTS),
-    async () => results(path, batch, await readItems(id, { failed: false, most: MAX_RESULTS, signal })));
+    async () => results(path, await readItems(id, { failed: false, most: MAX_RESULTS, signal })));
 }
 
 function head(batch, button) {
-  const { title = `Batch of ${batch.type}`, item = 'item', grows } = aboutKind(batch);
   const counts = { succeeded: batch.succeeded, failed: batch.failed, running: batch.running, waiting: batch.queued };
   return [
-    heading(batch.labels.name ?? title, button),
+    heading(batch.labels.name ?? `Batch of ${batch.type}`, button),
     h('p', { class: 'summary' }, jobStatus(batch), batch.finishedAt ? ' after ' : ' for ',
       duration(batch.submittedAt, batch.finishedAt), batch.finishedAt && [', ', age(batch.finishedAt)], labels(batch.labels)),
     batch.waitsFor && h('p', { class: 'note plain' }, batch.waitsFor),
     progress(batch),
-    h('p', null, plural(batch.items, item), grows && isOpen(batch) && ' so far', ': ',
+    h('p', null, plural(batch.items, 'item'), ': ',
       Object.entries(counts).filter(([, number]) => number).map(([name, number]) => `${count(number)} ${name}`).join(', '),
       ' · ', h('a', { href: link('jobs', { parent: batch.id }) }, 'Show as jobs')),
-    batch.leftOut.map(part => h('p', { class: 'note plain' }, `At least ${count(part.count)} left out, such as ${part.example}. ${part.detail}`)),
   ];
 }
 
@@ -92,14 +87,14 @@ function failures(path, lines) {
       // The last line of a stack trace has its cause.
       h('summary', null, h('strong', null, `${count(all.length)} × `), String(all[0].failure.detail).trim().split('\n').at(-1)),
       h('ul', null, all.slice(0, MAX_EXAMPLES).map(line =>
-        h('li', null, h('span', { class: 'quiet' }, line.url ?? `Item ${line.item}`, ': '), errorText(String(line.failure.detail)))),
+        h('li', null, h('span', { class: 'quiet' }, `Item ${line.item}: `), errorText(String(line.failure.detail)))),
       all.length > MAX_EXAMPLES && h('li', null, `and ${count(all.length - MAX_EXAMPLES)} more`)))),
     reasons.length > MAX_REASONS && h('p', { class: 'quiet' }, `The download has ${plural(reasons.length - MAX_REASONS, 'more reason')}.`),
   ];
 }
 
-function results(path, batch, lines) {
-  const records = lines.sort((one, other) => one.item - other.item).map(line => columns(batch.type, line));
+function results(path, lines) {
+  const records = lines.sort((one, other) => one.item - other.item).map(columns);
   return lines.length > 0 && [
     section('Results', () => getBlob(path + '/results'), 'results.ndjson'),
     lines.length === MAX_RESULTS && h('p', { class: 'quiet' }, `These are the first ${MAX_RESULTS}. The download has all.`),
@@ -108,16 +103,13 @@ function results(path, batch, lines) {
   ];
 }
 
-function columns(type, { result, mediaType, base64 }) {
+function columns({ result, mediaType, base64 }) {
   if (mediaType) {
     const text = () => decoderFor(mediaType).decode(Uint8Array.from(atob(base64.slice(0, 4000)), letter => letter.charCodeAt(0)));
     return { result: mediaType.startsWith('text/') ? text() : mediaType };
   }
-  if (aboutType(type).columns) {
-    return aboutType(type).columns(result);
-  }
-  const answer = answerText(result);
-  return answer ? { answer } : recordRows([result]) ? result : { result };
+  const answer = result?.choices?.[0]?.message?.content; // This is where OpenAI's API has it.
+  return typeof answer === 'string' ? { answer } : recordRows([result]) ? result : { result };
 }
 
 function section(title, read, name) {

@@ -43,7 +43,7 @@ function rows(batches) {
   return [heads, h('ul', { class: 'rows short' }, batches.map(batch => h('li', { 'data-key': batch.id },
     h('a', { class: 'row', href: link('batches/' + batch.id) },
       jobStatus(batch),
-      h('span', { class: 'type' }, jobName(batch.kind === 'batch' ? batch : { ...batch, type: batch.kind })),
+      h('span', { class: 'type' }, jobName(batch)),
       h('span', { class: 'where' }, `${count(batch.succeeded)} of ${count(batch.items)}`,
         batch.failed > 0 && h('span', { class: 'tries' }, ` ${count(batch.failed)} failed`)),
       h('span', { class: 'labels' }, progress(batch)),

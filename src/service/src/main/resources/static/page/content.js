@@ -2,7 +2,6 @@
 
 import { getBeginning, getBlob } from './api.js';
 import { h } from './dom.js';
-import { answerText } from './features.js';
 import { bytes, indentedJson } from './format.js';
 import { markdown } from './markdown.js';
 import { action } from './parts.js';
@@ -10,7 +9,7 @@ import { csvRows, recordRows, table } from './table.js';
 
 /** Most bytes that are fetched, and most characters that are drawn. */
 const MAX_READ = 2000000;
-export const MAX_SHOWN = 50000;
+const MAX_SHOWN = 50000;
 
 const MAX_PICTURE = 10000000;
 const PICTURE = /^image\/(png|jpeg|gif|webp|avif)$/;
@@ -23,9 +22,9 @@ const SUFFIXES = new Map(Object.entries({
 
 export const essence = mediaType => (mediaType ?? '').split(';')[0].trim().toLowerCase();
 
-export const suffix = mediaType => SUFFIXES.get(essence(mediaType)) ?? '';
+const suffix = mediaType => SUFFIXES.get(essence(mediaType)) ?? '';
 
-export const isText = mediaType => /^text\/|(jsonl?|[/+]xml)$/.test(essence(mediaType));
+const isText = mediaType => /^text\/|(jsonl?|[/+]xml)$/.test(essence(mediaType));
 
 export const isJson = mediaType => /[/+]json$/.test(essence(mediaType));
 
@@ -44,7 +43,7 @@ export async function preview({ id, part, path, mediaType, size, text }, signal)
   }
   return [
     PICTURE.test(essence(mediaType)) && size <= MAX_PICTURE && await picture(await getBlob(path, {}, signal), `The ${part}`),
-    isText(mediaType) && content(text, mediaType, { isSourceFirst: part === 'payload' }),
+    isText(mediaType) && content(text, mediaType, part === 'payload'),
     h('p', { class: 'quiet' },
       downloadButton(`${part}-${id}${suffix(mediaType)}`, () => getBlob(path)),
       ` ${bytes(size)}, ${essence(mediaType)}`, size > MAX_READ && isText(mediaType) && '. This is a preview.'),
@@ -62,8 +61,8 @@ async function picture(blob, alt) {
 }
 
 /** A button that saves the blob which a function gives. */
-export function downloadButton(name, read, text = 'Download') {
-  return action(text, async () => {
+export function downloadButton(name, read) {
+  return action('Download', async () => {
     const anchor = h('a', { download: name });
     anchor.href = URL.createObjectURL(new Blob([await read()], { type: 'application/octet-stream' }));
     anchor.click();
@@ -72,7 +71,7 @@ export function downloadButton(name, read, text = 'Download') {
 }
 
 /** A text in its best view, with buttons for the others. */
-export function content(text, mediaType, { isSourceFirst = false } = {}) {
+function content(text, mediaType, isSourceFirst) {
   const views = viewsOf(text, mediaType);
   const names = Object.keys(views);
   const box = h('div', { class: 'result', tabindex: 0 });
@@ -90,11 +89,9 @@ function viewsOf(text, mediaType) {
   const type = essence(mediaType);
   const value = isJson(type) ? parsed(text) : undefined;
   const pieces = STREAMS.includes(type) ? piecesOf(text) : null;
-  const answer = (pieces ?? [value]).map(answerText).join('');
   const prose = type === 'text/markdown' ? text : typeof value?.markdown === 'string' && value.markdown;
-  const rows = SEPARATORS.has(type) ? csvRows(text, SEPARATORS.get(type)) : !answer && recordRows(pieces ?? value);
+  const rows = SEPARATORS.has(type) ? csvRows(text, SEPARATORS.get(type)) : recordRows(pieces ?? value);
   return {
-    ...(answer && { Answer: () => beginning(answer, markdown) }),
     ...(prose && { Text: () => beginning(prose, markdown) }),
     ...(rows && { Table: () => table(rows) }),
     Source: () => beginning(text, shown => h('pre', null, isJson(type) ? indentedJson(shown) : shown)),
@@ -102,7 +99,7 @@ function viewsOf(text, mediaType) {
 }
 
 /** The objects in an event stream or in lines of JSON. */
-export const piecesOf = text => (text.match(/(?<=^(?:data: ?)?)\{.*/gm) ?? []).map(parsed).filter(Boolean);
+const piecesOf = text => (text.match(/(?<=^(?:data: ?)?)\{.*/gm) ?? []).map(parsed).filter(Boolean);
 
 function beginning(text, draw) {
   return h('div', null, text.length > MAX_SHOWN && h('p', { class: 'quiet' }, 'Only the beginning is shown.'), draw(text.slice(0, MAX_SHOWN)));

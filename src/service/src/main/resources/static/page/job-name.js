@@ -3,7 +3,6 @@
 import { getBeginning } from './api.js';
 import { isJson } from './content.js';
 import { h } from './dom.js';
-import { aboutType } from './features.js';
 import { paced } from './updates.js';
 
 const BEGINNING = 2048;
@@ -20,15 +19,14 @@ const TELLING = ['name', 'title', 'prompt', 'content', 'input', 'file', 'path', 
 /** By the id of the job; empty for a payload that is private or is not JSON. */
 const names = new Map();
 
-/** The label "name", else a text of the payload, else what a feature calls it; empty if there is none. */
+/** The label "name", else a text of the payload; empty if there is none. */
 export function nameOf(job, payload = '') {
-  return job.labels?.name || excerpt(payload) || names.get(job.id)
-    || aboutType(job.type).fallbackName?.(job) || '';
+  return job.labels?.name || excerpt(payload) || names.get(job.id) || '';
 }
 
 /** The type and the name for a list. The end of the id stands in for a missing name. */
 export function jobName(job) {
-  const isUnread = !job.labels?.name && job.delivery !== 'LIVE' && !names.has(job.id);
+  const isUnread = !job.labels?.name && !names.has(job.id);
   if (isUnread) {
     readSoon();
   }

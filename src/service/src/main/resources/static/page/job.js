@@ -85,9 +85,7 @@ export async function show({ element, id, signal, may }) {
 
   /** The job names the media type also if the download does not, as for an unknown charset. */
   async function readResult() {
-    return job.delivery === 'LIVE' && !job.result.size
-      ? h('p', { class: 'quiet' }, 'The output went to the client and is not stored.')
-      : preview({ ...await readStored(id, 'result', signal), mediaType: job.result.mediaType }, signal);
+    return preview({ ...await readStored(id, 'result', signal), mediaType: job.result.mediaType }, signal);
   }
 
   /** An open job is followed, from its beginning: the entries have numbers, so that none counts twice. */

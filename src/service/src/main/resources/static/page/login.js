@@ -1,7 +1,7 @@
 // Says how to log in, and asks for a key.
 
+import { isDashboard } from './dashboard.js';
 import { h } from './dom.js';
-import { features } from './features.js';
 
 export function show(parent, failure, enter) {
   const key = h('input', { type: 'password', id: 'key', autocomplete: 'current-password', required: true });
@@ -14,7 +14,7 @@ export function show(parent, failure, enter) {
     },
   },
   h('h1', null, 'Log in'),
-  features.some(one => one.isDashboard)
+  isDashboard
     ? h('p', null, 'Enter the key from the file ', h('code', null, 'dashboard.key'), ', whose path is in the log of the application, or from the setting ',
       h('code', null, 'grapevine.dashboard.key'), '.')
     : [

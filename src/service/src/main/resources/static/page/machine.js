@@ -26,7 +26,6 @@ export async function show({ element, id, signal, may }) {
       facts([
         ...hardware(one?.attributes ?? {}),
         ['Attributes', one && attributes(one)],
-        ['Models', one?.models.join(', ') || null],
         ['Work types', one?.workTypes.length > 0 && one.workTypes.map(type => h('a', { class: 'label', href: link('new', { type }) }, type))],
         ['Last seen', known?.lastSeen && (known.self ? 'this peer answers' : age(known.lastSeen))],
         ['Connection', one?.reach && [reached(one.reach), '. ', one.reach.detail]],

@@ -17,7 +17,7 @@ export const DEAD = 'FAILED,EXPIRED,REFUSED';
 /** Whether a job can still change. */
 export const isOpen = job => OPEN.includes(job.status);
 
-export const isRetriable = job => !isOpen(job) && job.status !== 'SUCCEEDED' && !job.retriedBy && !job.parent && !job.outcomeOnly && job.delivery !== 'LIVE';
+export const isRetriable = job => !isOpen(job) && job.status !== 'SUCCEEDED' && !job.retriedBy && !job.parent && !job.outcomeOnly;
 
 /** The attempts at which a worker began to work. */
 export const startedAttempts = job => job.attempts.filter(attempt => attempt.startedAt && attempt.end !== 'NOT_BEGUN');

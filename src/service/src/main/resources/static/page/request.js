@@ -16,7 +16,6 @@ export async function optionsOf(job) {
     ...job,
     labels,
     runAt: Date.parse(job.runAt) > now() ? job.runAt : null,
-    delivery: job.delivery === 'LIVE' ? null : job.delivery,
   };
   return Object.fromEntries(Object.keys(options).map(name => [name, values[name]]).filter(([, value]) => isSet(value)));
 }

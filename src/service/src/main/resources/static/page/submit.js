@@ -3,9 +3,7 @@
 import { call, get, getBlob, uniqueKey } from './api.js';
 import { essence, readStored } from './content.js';
 import { h, render } from './dom.js';
-import { aboutType } from './features.js';
 import { bytes, exactly, hash, indentedJson, milliseconds } from './format.js';
-import { liveOutput } from './live-output.js';
 import { network } from './network.js';
 import { heading, problem } from './parts.js';
 import { curlButton, optionsOf, optionsQuery, requestBody } from './request.js';
@@ -28,45 +26,36 @@ export async function show({ element, parameters, signal, may }) {
   const earlier = parameters.from ? await earlierJob(parameters.from, signal) : null;
   const name = earlier?.type || parameters.type || (names.includes('echo') ? 'echo' : names[0]) || 'echo';
   const type = network.types.find(one => one.name === name);
-  const { example = usual => usual, livePayload } = aboutType(name);
   const isFile = earlier ? Boolean(earlier.file) : Boolean(type?.payloadSchema?.contentMediaType);
   const payload = isFile ? fileField(name, earlier?.file)
-    : earlier?.options.payloadFrom ? pendingField() : editor(type?.payloadSchema, example(type?.example), earlier?.payload);
+    : earlier?.options.payloadFrom ? pendingField() : editor(type?.payloadSchema, type?.example, earlier?.payload);
   const options = optionFields(earlier?.options ?? {});
-  const output = liveOutput(signal);
   const failure = h('div');
   // The same key for each try of the same request, so that a job is submitted once even if its answer was lost.
   const key = uniqueKey();
 
   const body = () => requestBody(name, payload.text(), options.read());
-  const liveBody = labels => requestBody(name, livePayload?.(payload.text()) ?? payload.text(),
-    { ...options.read(), labels: { ...options.read().labels, ...labels } });
-  const stored = h('button', { type: 'submit', class: livePayload ? 'button quiet' : 'button' }, 'Submit');
-  const live = h('button', { type: 'submit', class: livePayload ? 'button' : 'button quiet' }, 'Run live');
+  const button = h('button', { type: 'submit', class: 'button' }, 'Submit');
 
   async function submit(event) {
     event.preventDefault();
-    stored.disabled = live.disabled = true;
+    button.disabled = true;
     render(failure);
     try {
-      if (event.submitter === live) {
-        await output.run(liveBody);
+      const [path, content, mediaType] = isFile ? await payload.request(options.read()) : ['jobs', body(), 'application/json'];
+      const identity = isFile ? [path, content.name, content.size, content.lastModified].join() : content;
+      const headers = { 'Idempotency-Key': key + hash(identity), 'Content-Type': mediaType };
+      const job = await call('POST', path, { body: content, headers });
+      if (job.duplicate && job.uniqueKey) {
+        render(failure, h('p', { class: 'note warn', role: 'alert' }, 'No job was created, because ',
+          h('a', { href: link('jobs/' + job.id) }, 'a waiting job'), ' has this unique key. Cancel that job, or remove the key under Options.'));
       } else {
-        const [path, content, mediaType] = isFile ? await payload.request(options.read()) : ['jobs', body(), 'application/json'];
-        const identity = isFile ? [path, content.name, content.size, content.lastModified].join() : content;
-        const headers = { 'Idempotency-Key': key + hash(identity), 'Content-Type': mediaType };
-        const job = await call('POST', path, { body: content, headers });
-        if (job.duplicate && job.uniqueKey) {
-          render(failure, h('p', { class: 'note warn', role: 'alert' }, 'No job was created, because ',
-            h('a', { href: link('jobs/' + job.id) }, 'a waiting job'), ' has this unique key. Cancel that job, or remove the key under Options.'));
-        } else {
-          location.hash = link('jobs/' + job.id);
-        }
+        location.hash = link('jobs/' + job.id);
       }
     } catch (wrong) {
       render(failure, complaint(wrong, payload));
     }
-    stored.disabled = live.disabled = false;
+    button.disabled = false;
   }
 
   element.replaceChildren(
@@ -80,19 +69,17 @@ export async function show({ element, parameters, signal, may }) {
       payload.element,
       options.element,
       failure,
-      h('div', { class: 'actions' }, isFile ? stored : livePayload ? [live, stored] : [stored, live]),
-      !isFile && h('p', { class: 'hint' }, 'Submit stores the job and its result. Run live shows the output as it is written, stores nothing, and stops if you leave.'),
-      !isFile && curlButton(body),
-      output.element));
+      h('div', { class: 'actions' }, button),
+      !isFile && curlButton(body)));
 }
 
 /** A job that is to run again with changes. It has a "file" in place of a "payload" if that is not JSON, or too large to edit. */
 async function earlierJob(id, signal) {
   const path = 'jobs/' + encodeURIComponent(id);
   const [job, stored] = await Promise.all([get(path, {}, signal), readStored(id, 'payload', signal)]);
-  if (job.requirements) {
-    // The peer derives such requirements anew from the payload, which the user may change.
-    job.requirements.hard = job.requirements.hard.filter(one => !aboutType(job.type).isDerived?.(one));
+  if (job.type === 'inference' && job.requirements) {
+    // The peer derives the model anew from the payload, which the user may change.
+    job.requirements.hard = job.requirements.hard.filter(one => one.attribute !== 'model');
   }
   const options = await optionsOf(job);
   if (essence(stored.mediaType) === PENDING) {

@@ -138,7 +138,7 @@ export function showRecentWork(element, period, signal) {
   const stream = new TaskStream(signal, {
     isByType: true,
     range: (bars, time) => ({ from: from(), to: Number(period) > 0 ? time : Math.max(extent(bars, time).to, latestStart + 1) }),
-    targetOf: job => parents.get(job.parent)?.target ?? [job.labels.name ?? job.type, 'jobs/' + job.id],
+    targetOf: job => parents.get(job.parent)?.target || [job.labels.name ?? job.type, 'jobs/' + job.id],
   });
   const note = h('p', { class: 'hint' });
   const allBars = () => [jobs, ...[...parents.values()].map(one => one.children)].flatMap(list => list.bars);
@@ -162,7 +162,7 @@ export function showRecentWork(element, period, signal) {
     for (const parent of latest.filter(one => !parents.get(one.id)?.isOver)) {
       if (!parent.finishedAt || isInRange(Date.parse(parent.finishedAt)) || !allBars().length) {
         const children = parents.get(parent.id)?.children ?? new JobList({ parent: parent.id }, signal);
-        parents.set(parent.id, { children, target: parent.kind && [parent.labels.name ?? `batch of ${parent.type}`, 'batches/' + parent.id] });
+        parents.set(parent.id, { children, target: items.includes(parent) && [parent.labels.name ?? `batch of ${parent.type}`, 'batches/' + parent.id] });
         await children.readNewest();
         await children.readOlder(time => allBars().length < MAX_JOBS && isInRange(time), draw);
         parents.get(parent.id).isOver = !isOpen(parent);

@@ -13,7 +13,6 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.llm.api.UsageStore;
 import io.grapevine.storage.jobs.JobStoreConfig;
 import io.grapevine.storage.jobs.JobStores;
 import io.grapevine.storage.jobs.SqlJobStore;
@@ -28,14 +27,11 @@ import io.grapevine.testing.WebhookReceiver;
 import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.time.LocalDate;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Iterator;
@@ -174,28 +170,6 @@ class PostgresReplicasIT {
         .isEqualTo(401);
     assertThat(statusCode(peers.to("a", "session/tokens", token).DELETE())).isEqualTo(204);
     assertThat(statusCode(peers.to("b", "session", token))).isEqualTo(401);
-  }
-
-  @Test
-  void usageLimitCountsTheTokensAtAllRequesters() {
-    for (String peer : List.of("a", "b")) {
-      peers
-          .bean(peer, UsageStore.class)
-          .add(LocalDate.now(ZoneOffset.UTC), new UsageStore.Use("bob", "m", "box", 1, 50, 0));
-    }
-    await()
-        .atMost(PATIENCE)
-        .until(() -> peers.get("b", "usage", BOB).at("/items/0/input").asInt(0) == 100);
-
-    HttpResponse<String> refused =
-        peers.send(
-            peers
-                .to("b", "/v1/chat/completions", BOB)
-                .header("Content-Type", "application/json")
-                .POST(BodyPublishers.ofString("{\"model\":\"m\",\"messages\":[]}")));
-
-    assertThat(refused.statusCode()).as(refused.body()).isEqualTo(429);
-    assertThat(refused.body()).contains("100 tokens of today");
   }
 
   @Test
@@ -415,8 +389,7 @@ class PostgresReplicasIT {
                 "--grapevine.access.keys.ann.key=" + ANN,
                 "--grapevine.access.keys.ann.right=submit",
                 "--grapevine.access.keys.bob.key=" + BOB,
-                "--grapevine.access.keys.bob.right=submit",
-                "--grapevine.access.keys.bob.tokens-per-day=100"));
+                "--grapevine.access.keys.bob.right=submit"));
     settings.addAll(List.of(further));
     peers.start(name, database, settings);
   }

@@ -26,7 +26,7 @@ final class SchemaCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     try {
-      terminal.out().println(Database.schemaScript(name, List.of("storage", "service", "llm")));
+      terminal.out().println(Database.schemaScript(name, List.of("storage", "service")));
       return ExitCode.OK;
     } catch (StoreException _) {
       terminal.note("The name of a schema has lower-case letters, digits and underscores.");

@@ -90,8 +90,6 @@ final class WorkCommand implements Callable<Integer> {
     }
     Settings settings =
         (type == null ? withTasks(given) : withCommand(given, type))
-            .withDefault("grapevine.llm.enabled", false)
-            .withDefault("grapevine.scraper.enabled", false)
             .withDefault("grapevine.jobs.drain-limit", "10m");
     boolean isOnlyWorker = joining.hasJoined();
     if (isOnlyWorker) {

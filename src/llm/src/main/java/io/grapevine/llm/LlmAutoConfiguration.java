@@ -1,17 +1,38 @@
 package io.grapevine.llm;
 
-import io.grapevine.llm.api.ModelPolicies;
-import io.grapevine.llm.worker.InferenceProperties;
+import io.grapevine.starter.Peer;
 import io.grapevine.starter.PeerAutoConfiguration;
+import io.grapevine.work.http.BoundedHttpClient;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.Environment;
 
-/**
- * Plugs the feature into a peer. Its settings are checked, and its policies hold, also while it is
- * off.
- */
+/** Adds the work type {@code inference} to a peer. */
 @AutoConfiguration(after = PeerAutoConfiguration.class)
+@ConditionalOnBean(Peer.class)
 @EnableConfigurationProperties({InferenceProperties.class, LlmProperties.class})
-@Import({LlmConfiguration.class, ModelPolicies.class})
-public class LlmAutoConfiguration {}
+public class LlmAutoConfiguration {
+  @Bean
+  InferenceHandler grapevineInferenceHandler(
+      LlmProperties llm,
+      InferenceProperties properties,
+      BoundedHttpClient client,
+      Environment environment) {
+    String key = properties.keyForServers();
+    int slots = properties.slotsOr(environment.getProperty("OLLAMA_NUM_PARALLEL", ""));
+    Map<String, String> aliases = properties.modelsByAlias();
+    Executor background = look -> Thread.ofVirtual().name("grapevine-models").start(look);
+    List<ModelServer> servers =
+        properties.urls().stream()
+            .map(
+                url ->
+                    new ModelServer(new ServerClient(client, url, key, slots, aliases), background))
+            .toList();
+    return new InferenceHandler(servers, llm.enabled());
+  }
+}

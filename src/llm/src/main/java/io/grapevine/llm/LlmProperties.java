@@ -4,10 +4,10 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * The switch of the feature for language models.
+ * The switch of the work type {@code inference}.
  *
- * @param enabled whether this peer offers the models of its machine, and has the APIs of OpenAI,
- *     Anthropic and Ollama
+ * @param enabled whether the worker of this machine offers its language models to the network; a
+ *     requester accepts such jobs in any case
  */
 @ConfigurationProperties("grapevine.llm")
-public record LlmProperties(@DefaultValue("true") boolean enabled) {}
+public record LlmProperties(@DefaultValue("false") boolean enabled) {}

@@ -1,13 +1,9 @@
 /**
- * The feature {@code models}: language models on any machine of the network. {@link
- * io.grapevine.llm.LlmAutoConfiguration} plugs it in; the service does not know it. The package
- * {@code api} has the HTTP calls.
+ * The work type {@code inference}, which passes one request to a model server on the worker's
+ * machine.
  *
- * <p>The work type {@code inference}, {@link io.grapevine.llm.worker.InferenceHandler}, asks a
- * model server of this machine. {@code ServerWatch} follows which servers and models are there,
- * {@code ModelServer} knows how busy and how fast each is, and {@code ServerCall} makes one
- * request. {@code OllamaRequest} and {@code OllamaAnswer} translate Ollama's API for servers that
- * only know OpenAI's. {@code PullHandler} is the work type that downloads a model.
+ * <p>{@link io.grapevine.llm.InferenceHandler} routes the jobs by their model. {@code ServerWatch}
+ * follows which servers and models are there, and {@code ModelServer} makes the request.
  */
 @NullMarked
 package io.grapevine.llm;

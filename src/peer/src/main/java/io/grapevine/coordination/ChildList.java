@@ -192,9 +192,6 @@ public final class ChildList {
   }
 
   private static JobOptions options(Line entry) {
-    if (entry.delivery() == Delivery.LIVE) {
-      throw new IllegalArgumentException("a child cannot be live");
-    }
     JobOptions.Builder options =
         JobOptions.builder()
             .timeout(duration(entry.timeout()))

@@ -26,23 +26,17 @@ public interface CoordinationService {
   /**
    * Submits jobs in one commit, and waits until they are in the store.
    *
-   * @param requests 1 to {@value BulkSubmission#MAX_JOBS} jobs of one client, which are not live.
-   *     The idempotency key of the first one covers them all
+   * @param requests 1 to {@value BulkSubmission#MAX_JOBS} jobs of one client. The idempotency key
+   *     of the first one covers them all
    */
   BulkSubmission submitAll(List<JobRequest> requests);
-
-  /**
-   * The client's end of a job that was just submitted with {@link io.grapevine.job.Delivery#LIVE}.
-   * The caller must read and close it, or else the job fails.
-   */
-  LiveJob follow(JobId id);
 
   /** What a job waits for; empty if it has a worker, or is not an unfinished job of this peer. */
   Optional<WaitReason> waitReason(JobId id);
 
   /**
    * Cancels a job, and waits until that is durable, so that no restart runs it again. It has no
-   * effect on a job that is over, and does not wait for a live job.
+   * effect on a job that is over.
    *
    * @return the job as it was before; empty if there is no such job
    * @throws StoreAccessException if the cancellation is not durable after some seconds. Unless this
@@ -57,7 +51,7 @@ public interface CoordinationService {
    */
   void cancelAll(List<JobSpec> jobs, String reason);
 
-  /** The payload; empty if there is no such job. */
+  /** The payload as clients see it, with its secrets masked; empty if there is no such job. */
   Optional<Content> payload(JobId id);
 
   /**
@@ -134,9 +128,6 @@ public interface CoordinationService {
   static String whyNotDeleted(Job job) {
     if (job.spec().parent() != null) {
       return "The job is a child of %s, and is deleted with it.".formatted(job.spec().parent());
-    }
-    if (job.spec().isLive()) {
-      return "A live job cannot be deleted. It is removed by itself later.";
     }
     return job.status().isFinal()
         ? "Another job still needs this one. Delete it when that job has ended."

@@ -48,6 +48,12 @@ public interface JobReader {
   /** The history, the oldest entry first; empty if there is no such job. */
   List<JobEvent> history(JobId id);
 
+  /**
+   * The payload as it was submitted, secrets included; empty if there is no such job. Clients get
+   * {@link CoordinationService#payload} instead.
+   */
+  Optional<Content> payload(JobId id);
+
   /** The result; empty if there is none. The bytes of a large one are read when they are needed. */
   Optional<Content> result(JobId id);
 

@@ -5,15 +5,12 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.data.Bytes;
-import io.grapevine.job.message.Subtype;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEffect.StartRun;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 
 /** Port: runs the work of a peer. Only {@code pause} and {@code close} wait. */
@@ -57,11 +54,6 @@ public interface JobRunner extends AutoCloseable {
    */
   default void pause(Duration length, Duration grace) throws IOException {}
 
-  /** The subtypes that jobs can require at the moment. Never waits. */
-  default List<Subtype> subtypes() {
-    return List.of();
-  }
-
   /**
    * Starts the handler. Exactly one of {@code completed} and {@code failed} follows, on another
    * thread, and nothing after it. When its time limit expires, the run fails, and another worker
@@ -84,24 +76,8 @@ public interface JobRunner extends AutoCloseable {
   @Override
   void close();
 
-  /** Receives the events of a run, on a thread of the runner. Only {@link #written} waits. */
+  /** Receives the events of a run, on a thread of the runner. No method waits. */
   interface RunListener {
-    /** Longest piece of output, in bytes. */
-    int MAX_PIECE = 15 << 10;
-
-    /** Whether the output of this run is streamed to its client. */
-    default boolean isLive(Assignment assignment) {
-      return false;
-    }
-
-    /**
-     * A live run has written a piece of its result. Waits while the requester reads slowly.
-     *
-     * @param piece at most {@link #MAX_PIECE} bytes
-     * @throws IOException if the requester does not read any more
-     */
-    default void written(Assignment assignment, String mediaType, Bytes piece)
-        throws IOException, InterruptedException {}
 
     /** The handler has written to its log. */
     default void logged(Assignment assignment, String text) {}
@@ -109,11 +85,7 @@ public interface JobRunner extends AutoCloseable {
     /** The handler reports how far it is. */
     void progressed(Assignment assignment, Progress progress);
 
-    /**
-     * The handler is done.
-     *
-     * @param result the result, without the pieces that were already streamed
-     */
+    /** The handler is done. */
     void completed(Assignment assignment, Content result, Usage usage);
 
     /** The handler failed or was stopped. */

@@ -97,9 +97,6 @@ public interface JobStore extends JobReader, AutoCloseable {
    */
   Optional<Submission> recall(Key key, Function<JobId, JobSpec> request);
 
-  /** The job for which an idempotency key was used, whatever its request was. */
-  Optional<JobId> jobOf(Key key);
-
   /**
    * Adds entries to the history of one job, in one write. Never waits. Entries of one job are kept
    * in the order in which they were added.
@@ -134,14 +131,6 @@ public interface JobStore extends JobReader, AutoCloseable {
   Set<JobId> delete(List<JobId> ids);
 
   /**
-   * Applies the rules of its queue to a live job, whose awards are not stored. This waits for the
-   * store only if there is a rate limit.
-   *
-   * @return why the job must not start; empty if it may, and it is counted then
-   */
-  Optional<Submission> startLive(WorkType type);
-
-  /**
    * Fails the write of an award, and of the entries behind it, while the job's queue is paused or
    * at its rate limit. As after any failed write, the job has to be read again.
    */
@@ -150,9 +139,6 @@ public interface JobStore extends JobReader, AutoCloseable {
       super("the rules of the queue allow no start now", null, false, false);
     }
   }
-
-  /** The payload of a job, also when it is over; empty if there is no such job. */
-  Optional<Content> payload(JobId id);
 
   /** The histories of all unfinished jobs that this requester has claimed, the oldest job first. */
   default List<List<JobEvent>> unfinished() {

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Receives the messages for a peer from its {@link JobNetwork}. Any thread may call it. Only {@link
- * #outputReceived} and {@link #awaits} block. If the mailbox is full, gossip and bids are dropped
- * and counted, and the channel of an attempt is ended.
+ * #awaits} blocks. If the mailbox is full, gossip and bids are dropped and counted, and the channel
+ * of an attempt is ended.
  */
 public interface NetworkEvents {
   /** A valid offer arrived. */
@@ -25,13 +25,6 @@ public interface NetworkEvents {
    * @return false if the mailbox is full
    */
   boolean schedulerEvent(SchedulerEvent event);
-
-  /**
-   * A worker sent output of a live job. Waits while the client reads slowly.
-   *
-   * @return false if the client is gone, or has output of another attempt already
-   */
-  boolean outputReceived(AttemptId attempt, LiveJob.Step.Output output) throws InterruptedException;
 
   /** A worker has sent new lines of an attempt's log. */
   void logReceived(AttemptId attempt, LogPiece piece);

@@ -94,8 +94,7 @@ public interface Queues {
   void setRateLimit(WorkType type, @Nullable Rate limit);
 
   /**
-   * Sets what a worker earns for each job of this type that succeeds from now on. Live jobs earn
-   * nothing, since they are not stored.
+   * Sets what a worker earns for each job of this type that succeeds from now on.
    *
    * @param reward 0 to 1 000 000
    */

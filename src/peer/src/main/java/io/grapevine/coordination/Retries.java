@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * for it is cancelled. A retry of the shipment is refused until the charge has been retried. That
  * also retries the shipment, which waits for the new charge.
  */
-public record Retries(CoordinationService service, JobReader store) {
+public record Retries(JobReader store) {
   /** Says why a job cannot be retried, and what to do instead. */
   public static final class NotRetriedException extends Exception {
     NotRetriedException(String detail) {
@@ -134,15 +134,10 @@ public record Retries(CoordinationService service, JobReader store) {
         job.parent() == null,
         "The job is a child of %s. Retry that one, which reuses the children that have succeeded."
             .formatted(job.parent()));
-    require(!job.isLive(), "A live job cannot be retried. Submit the work again.");
     Content payload =
-        service
+        store
             .payload(job.id())
             .orElseThrow(() -> new NotRetriedException("The job has just been deleted."));
-    // This payload has its secrets removed, so a different digest shows that the original had some.
-    require(
-        job.options().payloadFrom() != null || payload.digest().equals(job.payload().digest()),
-        "The secrets of the job were erased when it ended. Submit it again with them.");
     JobOptions options =
         withPredecessors(dead)
             .payloadFrom(sourceOf(job, payload))

@@ -11,9 +11,4 @@ public interface ScheduleGuard {
 
   /** A sentence that says why the key of this job's client may not submit it; empty if it may. */
   Optional<String> objection(JobSpec job);
-
-  /** Why the client of a parent lacks the right to this child; empty if it has it. */
-  default Optional<String> objectionToChild(JobRequest child) {
-    return Optional.empty();
-  }
 }

@@ -23,9 +23,7 @@ public sealed interface Submission {
   /** A value is outside the limits of this peer. */
   record OutOfRange(String field, String detail) implements Submission {}
 
-  /**
-   * The store has as many unfinished jobs as it may, or this peer as many that cannot wait there.
-   */
+  /** The store has as many unfinished jobs as it may. */
   record QueueFull(Duration retryAfter) implements Submission {}
 
   /** This client has reached its limit of unfinished jobs, or submits too fast. */

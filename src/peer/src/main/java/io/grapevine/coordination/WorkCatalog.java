@@ -2,7 +2,6 @@ package io.grapevine.coordination;
 
 import io.grapevine.job.Content;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.job.selection.Requirements;
 import java.time.Duration;
 import java.util.List;
@@ -28,12 +27,7 @@ public interface WorkCatalog {
     return false;
   }
 
-  /** Whether payloads of a type may have secrets. */
-  default boolean hasSecrets(WorkType type) {
-    return false;
-  }
-
-  /** Redacts the secrets in a payload or a batch. Returns the same object if it has none. */
+  /** Masks the secrets in a payload or a batch. Returns the same object if it has none. */
   default Content withoutSecrets(WorkType type, Content payload) {
     return payload;
   }
@@ -43,8 +37,8 @@ public interface WorkCatalog {
     return Optional.empty();
   }
 
-  /** The plan for a batch with these items. Its methods do not throw. */
-  default BatchPlan plan(WorkType type, Content items) {
-    return BatchPlan.FIXED;
+  /** The group of a batch's item, of which only a few run at once; empty if it has none. */
+  default String group(WorkType type, Content item) {
+    return "";
   }
 }

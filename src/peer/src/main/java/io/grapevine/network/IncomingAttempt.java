@@ -42,10 +42,9 @@ import org.slf4j.LoggerFactory;
  * Until that confirmation, heartbeats and results from the core were meant for the old channel, and
  * are dropped; the core repeats the result afterwards.
  *
- * <p>{@link #receive} runs on the thread that reads the channel, and {@link #sendOutput} on that of
- * the handler; both may block. The core's answers come from the event loop and never block, so
- * signing results, and hashing and moving large ones, happen on other threads. These renew the
- * lease while they work.
+ * <p>{@link #receive} runs on the thread that reads the channel, and may block. The core's answers
+ * come from the event loop and never block, so signing results, and hashing and moving large ones,
+ * happen on other threads. These renew the lease while they work.
  */
 final class IncomingAttempt implements WorkStream.Receiver {
   private static final Logger LOG = LoggerFactory.getLogger(IncomingAttempt.class);
@@ -243,7 +242,7 @@ final class IncomingAttempt implements WorkStream.Receiver {
 
   /**
    * Tells the core that the channel broke, unless another one has replaced it. The requester may
-   * present the award again, but never that of a live job, so a live job is cancelled.
+   * present the award again.
    */
   @Override
   public void broke(IOException failure) {
@@ -253,12 +252,7 @@ final class IncomingAttempt implements WorkStream.Receiver {
 
   private synchronized void reportRequesterLost() {
     if (isEntitled && ended.getCount() > 0) {
-      context
-          .events()
-          .workerEvent(
-              award.live()
-                  ? new WorkerEvent.CancelReceived(assignment)
-                  : new WorkerEvent.RequesterLost(assignment));
+      context.events().workerEvent(new WorkerEvent.RequesterLost(assignment));
     }
   }
 
@@ -317,29 +311,11 @@ final class IncomingAttempt implements WorkStream.Receiver {
 
   /** One heartbeat serves all attempts on the stream, and any other message is one too. */
   void sendHeartbeat(@Nullable Progress progress) {
-    // The core reports each progress once. It only piles up behind a live client that has paused.
-    if (confirmed && progress != null && !(isLive() && channel.isBusy())) {
+    if (confirmed && progress != null) {
       channel.send(new WorkMessage.Progressed(progress));
     } else {
       channel.heartbeat(award.lease().dividedBy(LEASE_PARTS));
     }
-  }
-
-  boolean isLive() {
-    return award.live();
-  }
-
-  /**
-   * Sends a piece of the result. Waits while the requester reads slowly.
-   *
-   * @throws IOException if the attempt is over
-   */
-  void sendOutput(String mediaType, Bytes piece) throws IOException, InterruptedException {
-    if (!confirmed) {
-      throw new IOException("the output began on another stream");
-    }
-    channel.sendOutput(new WorkMessage.Output(mediaType, piece));
-    digest.add(piece);
   }
 
   /**
@@ -355,19 +331,14 @@ final class IncomingAttempt implements WorkStream.Receiver {
     }
   }
 
-  /**
-   * Sends the result, without the pieces that were already streamed on this channel. Another thread
-   * signs the receipt.
-   */
+  /** Sends the result. Another thread signs the receipt. */
   void sendResult(WorkerEffect.SendResult done) {
     if (!confirmed || hasSentResult) {
       return;
     }
     hasSentResult = true;
     flushLog(true);
-    Content whole = done.result();
-    Content result =
-        whole.from(whole.bytes().slice(Math.min(digest.size(), whole.size()), whole.size()));
+    Content result = done.result();
     if (result.size() > WorkStream.MAX_CONTENT && !award.onSideStream()) {
       // The channel stays until the side stream replaces it, so a lost requester is still noticed.
       confirmed = false;

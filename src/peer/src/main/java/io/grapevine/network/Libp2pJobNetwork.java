@@ -6,7 +6,6 @@ import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.libp2p.host.PeerListener;
 import io.grapevine.libp2p.peer.PeerId;
@@ -14,7 +13,6 @@ import io.grapevine.network.wire.BidMessage;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEffect;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -175,21 +173,6 @@ public final class Libp2pJobNetwork implements JobNetwork {
     } else {
       parts().bidSenders().send(peer, message);
     }
-  }
-
-  @Override
-  public boolean isLive(Assignment assignment) {
-    return parts().incoming().find(assignment).filter(IncomingAttempt::isLive).isPresent();
-  }
-
-  @Override
-  public void sendOutput(Assignment assignment, String mediaType, Bytes piece)
-      throws IOException, InterruptedException {
-    parts()
-        .incoming()
-        .find(assignment)
-        .orElseThrow(() -> new IOException("the attempt is over"))
-        .sendOutput(mediaType, piece);
   }
 
   @Override

@@ -2,7 +2,6 @@ package io.grapevine.network;
 
 import static io.grapevine.network.wire.WireFields.require;
 
-import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Client;
@@ -19,7 +18,6 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.data.KeyedDigest;
 import io.grapevine.libp2p.multiformats.MalformedException;
-import io.grapevine.libp2p.transport.Sockets;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
@@ -43,7 +41,7 @@ import org.slf4j.LoggerFactory;
  *   Award, with a lease     --&gt;
  *                           &lt;--    Confirmation
  *   Payload                 --&gt;
- *                           &lt;--    Progress, Log, Output, ...
+ *                           &lt;--    Progress, Log, ...
  *                           &lt;--    Result, with a signed receipt
  *   Acknowledgement         --&gt;    (once the result is durable)
  * </pre>
@@ -101,7 +99,6 @@ final class OutgoingAttempt implements WorkStream.Receiver {
   private boolean confirmed;
   private long nextLogAt = System.nanoTime() - SPARE_LOG_PIECES * LogTail.SEND_INTERVAL.toNanos();
   private boolean lastReceived;
-  private final KeyedDigest digest = new KeyedDigest(digestKey);
 
   /** Present once the worker has said that its result needs a side stream. */
   private WorkMessage.@Nullable LargeResult largeResult;
@@ -154,15 +151,14 @@ final class OutgoingAttempt implements WorkStream.Receiver {
 
   /**
    * On a new stream the payload waits for the worker's first frame, which verifies the connection.
-   * A worker that has only just started may answer too late, and the job would then run twice. A
-   * live job cannot spare that time.
+   * A worker that has only just started may answer too late, and the job would then run twice.
    */
   private synchronized void sendPayloadIfDue() {
     if (!over
         && payload != null
         && !isPayloadSent
         && !workerHasPayload
-        && (channel().stream().wasAnswered() || job.isLive())) {
+        && channel().stream().wasAnswered()) {
       isPayloadSent = true;
       WorkStream.Channel open = channel();
       Bytes whole = job.payload().bytes();
@@ -177,8 +173,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
   }
 
   private boolean needsSideStream() {
-    return job.isLive()
-        || job.payload().size() > WorkStream.MAX_CONTENT
+    return job.payload().size() > WorkStream.MAX_CONTENT
         || largeResult != null
         || restOfResult.offset() > 0;
   }
@@ -196,7 +191,6 @@ final class OutgoingAttempt implements WorkStream.Receiver {
         digestKey,
         award.timeLeft(),
         award.lease(),
-        job.isLive(),
         award.waiting(),
         Client.isName(client) ? client : null,
         award.mayWait(),
@@ -283,7 +277,6 @@ final class OutgoingAttempt implements WorkStream.Receiver {
       case WorkMessage.Decline(var reason, String detail) when !confirmed ->
           reportLast(new AttemptEvent.AwardDeclined(award.attempt(), reason, detail));
       case WorkMessage.Progressed(Progress progress) when confirmed -> receiveProgress(progress);
-      case WorkMessage.Output output when confirmed && job.isLive() -> receiveOutput(output);
 
       case WorkMessage.Log(LogPiece piece) when confirmed -> receiveLog(piece);
       case WorkMessage.Result result when confirmed -> receiveResult(open, result);
@@ -301,9 +294,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
   private void receiveLog(LogPiece piece) {
     if (!isOver() && System.nanoTime() - nextLogAt >= 0) {
       nextLogAt += LogTail.SEND_INTERVAL.toNanos() / 2;
-      if (!job.isLive()) {
-        context.events().logReceived(award.attempt(), piece);
-      }
+      context.events().logReceived(award.attempt(), piece);
     }
   }
 
@@ -334,32 +325,15 @@ final class OutgoingAttempt implements WorkStream.Receiver {
     present();
   }
 
-  private void receiveOutput(WorkMessage.Output output) throws IOException {
-    heard();
-    digest.add(output.piece());
-    var piece = new LiveJob.Step.Output(award.worker(), output.mediaType(), output.piece());
-    try {
-      if (!isOver() && !context.events().outputReceived(award.attempt(), piece)) {
-        // The client has gone, which is no fault of the worker. The scheduler cancels the attempt.
-        detach();
-      }
-    } catch (InterruptedException stopping) {
-      throw Sockets.interrupted(stopping);
-    }
-  }
-
   private void receiveResult(WorkStream.Channel open, WorkMessage.Result result)
       throws IOException {
     lastReceived = true;
     try {
 
       require(
-          !job.isLive() || digest.size() == 0 || result.size() == 0,
-          "the output is followed by more bytes");
-      require(
           needsSideStream() || result.size() <= WorkStream.MAX_CONTENT,
           "the result is too large for a shared stream");
-      if (!job.isLive() && !hasRoomFor(result.size())) {
+      if (!hasRoomFor(result.size())) {
         leaveResultAtWorker(open);
         return;
       }
@@ -369,9 +343,10 @@ final class OutgoingAttempt implements WorkStream.Receiver {
       Bytes bytes = open.readContent(restOfResult);
       Content content = Content.of(result.mediaType(), bytes, this::heard);
       Receipt receipt = receipt(open);
+      KeyedDigest digest = new KeyedDigest(digestKey);
       digest.add(bytes, this::heard);
       require(
-          receipt.usage().resultSize() == digest.size() && receipt.result().equals(digest.finish()),
+          receipt.usage().resultSize() == bytes.size() && receipt.result().equals(digest.finish()),
           "the result is not the one in the receipt");
       Optional<WorkType> forbidden =
           context.config().permissions().forbiddenChild(award.worker(), job.type(), content);
@@ -389,9 +364,6 @@ final class OutgoingAttempt implements WorkStream.Receiver {
       open.abort(new WorkMessage.Reset());
       reportLast(new AttemptEvent.InvalidResultReceived(award.attempt(), describe(malformed)));
     } catch (Spool.FullException full) {
-      if (job.isLive()) {
-        throw full;
-      }
       leaveResultAtWorker(open);
     } catch (UncheckedIOException unreadable) {
       throw new IOException(unreadable);

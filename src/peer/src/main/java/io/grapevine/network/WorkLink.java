@@ -43,14 +43,14 @@ interface WorkLink {
 
   /** A libp2p stream to another peer. */
   record Remote(Stream stream) implements WorkLink {
-    /** How long the client of a live job may stop reading. */
-    private static final Duration MAX_PAUSE = Duration.ofMinutes(10);
+    /** How long the other end may stop reading. */
+    private static final Duration MAX_STALL = Duration.ofMinutes(10);
 
     /** A requester is silent while its jobs run, and an award lasts a week at most. */
     private static final Duration MAX_SILENCE = Duration.ofDays(8);
 
     public Remote {
-      stream.writeTimeout(MAX_PAUSE);
+      stream.writeTimeout(MAX_STALL);
       stream.readTimeout(MAX_SILENCE);
     }
 

@@ -40,9 +40,9 @@ import org.slf4j.LoggerFactory;
  * commit awards fifty jobs, they go in one frame, and their results come back in a few, with one
  * signature each.
  *
- * <p>Attempts hardly slow each other down, because all contents are small and no receiver waits for
- * a client. An attempt for which that does not hold gets a <em>side stream</em>, which is a work
- * stream with one channel. Safe for use by many threads.
+ * <p>Attempts hardly slow each other down, because all contents are small. An attempt with a large
+ * one gets a <em>side stream</em>, which is a work stream with one channel. Safe for use by many
+ * threads.
  */
 final class WorkStream {
   private static final Logger LOG = LoggerFactory.getLogger(WorkStream.class);
@@ -52,9 +52,6 @@ final class WorkStream {
 
   /** So many waiting messages show that the other end has stopped reading. */
   private static final int MAX_WAITING = 8_192;
-
-  /** A handler waits while so many pieces of its output do. */
-  private static final int MAX_WAITING_OUTPUT = 8;
 
   /** Receivers are told at most this often that the other end is alive. */
   private static final Duration HEARD_INTERVAL = Duration.ofMillis(20);
@@ -353,7 +350,6 @@ final class WorkStream {
     isWriting = true;
     isHeartbeatDue = false;
     sentAt = System.nanoTime();
-    notifyAll();
     return taken;
   }
 
@@ -420,19 +416,6 @@ final class WorkStream {
       }
     }
 
-    /** Sends output. This is the only method that waits for the other side to read. */
-    void sendOutput(WorkMessage.Output output) throws IOException, InterruptedException {
-      synchronized (WorkStream.this) {
-        while (isOpen() && queued >= MAX_WAITING_OUTPUT) {
-          WorkStream.this.wait();
-        }
-        if (!isOpen()) {
-          throw new IOException("the requester does not read the output any more");
-        }
-        send(output);
-      }
-    }
-
     /** Sends an empty frame, unless the stream has sent anything within this time. */
     void heartbeat(Duration unlessWithin) {
       synchronized (WorkStream.this) {
@@ -482,9 +465,6 @@ final class WorkStream {
 
     private boolean close() {
       boolean wasOpen = channels.remove(number, this);
-      if (queued > 0) {
-        WorkStream.this.notifyAll();
-      }
       if (isRetired) {
         retire();
       }

@@ -74,19 +74,13 @@ public interface WorkContext {
 
   /**
    * Adds text to the job's log, without waiting. The text brings its own line breaks. The requester
-   * stores the last 64 KiB of each attempt, except for live jobs.
+   * stores the last 64 KiB of each attempt.
    */
   void log(String text);
 
   /**
    * Opens a stream to which the handler writes its result; return {@link WorkResult#WRITTEN}
-   * afterwards. Calling it again starts over, which is possible until the first piece has been
-   * sent. If the client reads the result while the job runs, each write is sent at once and blocks
-   * while the client is slow, and there is no size limit. Otherwise the output is buffered, on disk
-   * if it is large.
-   *
-   * <p>From the first write on, a failure of a live job is final. So write nothing before the work
-   * is likely to succeed, and return a short result as a whole.
+   * afterwards. Calling it again starts over. The output is buffered, on disk if it is large.
    */
   OutputStream output(String mediaType);
 

@@ -13,14 +13,13 @@ import org.jspecify.annotations.Nullable;
  * has a platform thread of its own: it may compute and it may block. A job may run more than once,
  * here or on another worker, unless its client asked for at-most-once.
  *
- * <p>A handler needs only {@link #type} and {@link #run}. For more, it implements any of three
+ * <p>A handler needs only {@link #type} and {@link #run}. For more, it implements either of two
  * optional interfaces:
  *
  * <ul>
  *   <li>A {@link ReadinessReporter} says in its bids whether and how well this worker can do a job
  *       now.
  *   <li>A {@link PayloadInspector} names the requirements and secrets in a payload.
- *   <li>A {@link BatchPlanner} groups the items of a batch, and lets results add further items.
  * </ul>
  */
 public interface WorkHandler {
@@ -61,6 +60,15 @@ public interface WorkHandler {
   /** Number of runs at once on one worker, or {@link #FOUND_BY_WORKER}. */
   default int concurrency() {
     return FOUND_BY_WORKER;
+  }
+
+  /**
+   * Whether a worker does this type without being asked. If not, it does so only if {@code
+   * grapevine.worker.work-types} names the type, and another handler of that name in this process
+   * replaces this one. The peer checks submitted payloads in either case.
+   */
+  default boolean isOfferedByDefault() {
+    return true;
   }
 
   /**

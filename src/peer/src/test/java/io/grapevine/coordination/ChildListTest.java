@@ -91,7 +91,7 @@ class ChildListTest {
         "{'after':[]}",
         "{'uniqueKey':'a'}",
         "{'priority':'HIGH'}",
-        "{'delivery':'LIVE'}",
+        "{'delivery':'SOMETIMES'}",
         "{'timeout':'soon'}",
         "{'backoff':{}}",
         "{'requirements':{'hard':[null]}}",

@@ -139,7 +139,6 @@ class EarlyPayloadTest {
             first.digestKey(),
             first.timeLeft(),
             first.lease(),
-            false,
             0,
             null,
             false,

@@ -229,7 +229,6 @@ class HostileWorkerTest {
         new TreeSet<>(Set.of(OWN, FOREIGN)),
         values.load(),
         "1",
-        List.of(),
         Attributes.NONE);
   }
 

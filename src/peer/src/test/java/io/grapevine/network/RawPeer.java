@@ -111,7 +111,6 @@ public final class RawPeer implements AutoCloseable {
         DIGEST_KEY,
         Duration.ofSeconds(30),
         Duration.ofSeconds(5),
-        false,
         0,
         submitter,
         false,

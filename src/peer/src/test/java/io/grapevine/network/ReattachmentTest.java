@@ -167,7 +167,6 @@ class ReattachmentTest {
             Bytes.wrap(new byte[Digest.SIZE_BYTES]),
             Duration.ofMinutes(1),
             Duration.ofSeconds(5),
-            false,
             0,
             null,
             false,

@@ -1,6 +1,5 @@
 package io.grapevine.network;
 
-import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.NetworkEvents;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.LogPiece;
@@ -27,9 +26,6 @@ final class RecordedEvents implements NetworkEvents {
   final BlockingQueue<Object> gossip = new LinkedBlockingQueue<>();
   final BlockingQueue<LogPiece> logs = new LinkedBlockingQueue<>();
 
-  /** Whether a client reads output. */
-  volatile boolean isRead = true;
-
   /** Called on the stream's thread before an event of the scheduler is kept. */
   volatile Runnable onSchedulerEvent = () -> {};
 
@@ -54,11 +50,6 @@ final class RecordedEvents implements NetworkEvents {
   public boolean schedulerEvent(SchedulerEvent event) {
     onSchedulerEvent.run();
     return schedulerEvents.add(event);
-  }
-
-  @Override
-  public boolean outputReceived(AttemptId attempt, LiveJob.Step.Output output) {
-    return isRead;
   }
 
   @Override

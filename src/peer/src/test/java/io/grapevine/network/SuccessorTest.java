@@ -235,7 +235,6 @@ class SuccessorTest {
               Bytes.wrap(new byte[Digest.SIZE_BYTES]),
               LIMIT,
               LIMIT,
-              false,
               0,
               null,
               false,

@@ -8,7 +8,6 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.PayloadError;
-import io.grapevine.coordination.ScheduleGuard;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.WorkTypeDescription;
@@ -167,8 +166,7 @@ public final class TestPeer implements AutoCloseable {
 
   /** Lets the store of this peer make the children of parents. */
   public void startParentWatch(SqlJobStore store) {
-    storageOf(store)
-        .startParentWatch(coordination.childPolicy(ScheduleGuard.NONE), PeerSettings.spool());
+    storageOf(store).startParentWatch(coordination.childPolicy(), PeerSettings.spool());
   }
 
   public JobTrees.Counts counts(JobId parent) {

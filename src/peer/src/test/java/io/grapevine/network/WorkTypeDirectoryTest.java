@@ -82,8 +82,7 @@ class WorkTypeDirectoryTest {
             .mapToObj(number -> new TreeSet<>(Set.of(new WorkType("type-" + number))))
             .map(
                 names ->
-                    JobSamples.announcement(
-                        worker.id(), "", names, null, "1", List.of(), Attributes.NONE))
+                    JobSamples.announcement(worker.id(), "", names, null, "1", Attributes.NONE))
             .map(announcement -> new KnownPeer(announcement, Instant.EPOCH, false))
             .toList();
     return new WorkTypeDirectory(

@@ -126,7 +126,6 @@ final class MessageSizes {
             new TreeSet<>(Set.of(SpreadWorld.COMPUTE)),
             JobSamples.load(1),
             "1.0.0",
-            List.of(),
             attributes(keys.peerId(), 8));
     return gossiped(Topics.PEERS, AnnouncementCodec.encode(announcement, peerRecord).length);
   }
@@ -150,7 +149,6 @@ final class MessageSizes {
                   Bytes.wrap(content.digest().toBytes()),
                   dial.timeLeft(),
                   dial.lease(),
-                  false,
                   dial.waiting(),
                   submitter,
                   dial.mayWait(),

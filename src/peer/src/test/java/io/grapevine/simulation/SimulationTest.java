@@ -107,8 +107,6 @@ class SimulationTest {
     expected.removeIf(Class::isInterface);
     expected.removeAll(
         Set.of(
-            // Of live jobs, which no world has.
-            SchedulerEvent.AttemptEvent.OutputBegun.class,
             SchedulerEvent.EffectFailed.class,
             SchedulerEffect.Faulted.class,
             // It ends a pause, and the worlds check that every pause is kept.

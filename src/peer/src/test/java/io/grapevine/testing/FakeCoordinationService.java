@@ -16,8 +16,6 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.KnownWorkTypes;
-import io.grapevine.coordination.LiveJob;
-import io.grapevine.coordination.LiveJob.Step;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.PeerNames;
@@ -36,7 +34,6 @@ import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -44,11 +41,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.test.util.ReflectionTestUtils;
 
@@ -71,8 +66,6 @@ public final class FakeCoordinationService
   private NetworkSnapshot network =
       new NetworkSnapshot(Peers.SELF, List.of(), List.of(), List.of(), Map.of());
   private final PeerNames names = new PeerNames(Peers.SELF, "me", new NoArchive());
-  private final Queue<Function<Job, LiveJob.Step>> steps = new ArrayDeque<>();
-  private final List<JobId> closed = new ArrayList<>();
 
   /** Jobs whose cancellation is not stored yet; {@link #await} stores it. */
   private final Set<JobId> cancelled = new HashSet<>();
@@ -94,8 +87,6 @@ public final class FakeCoordinationService
     results.clear();
     watchers.clear();
     requests.clear();
-    steps.clear();
-    closed.clear();
     cancelled.clear();
     ledger.clear();
     workers.clear();
@@ -183,16 +174,6 @@ public final class FakeCoordinationService
     network = view;
   }
 
-  /** What happens to the next live job. */
-  public synchronized void happensLive(List<Function<Job, LiveJob.Step>> next) {
-    steps.addAll(next);
-  }
-
-  /** Live jobs whose clients have finished or gone. */
-  public synchronized List<JobId> closedLive() {
-    return List.copyOf(closed);
-  }
-
   /** What clients submitted, in this order. */
   public synchronized List<JobRequest> requests() {
     return List.copyOf(requests);
@@ -243,26 +224,6 @@ public final class FakeCoordinationService
     return answer == null
         ? new BulkSubmission.Accepted(all.stream().map(this::admitted).toList(), Set.of())
         : new BulkSubmission.Refused(0, answer);
-  }
-
-  @Override
-  public LiveJob follow(JobId id) {
-    return new LiveJob() {
-      @Override
-      public Optional<Step> next(Duration limit) {
-        synchronized (FakeCoordinationService.this) {
-          Job job = requireNonNull(jobs.get(id));
-          return Optional.ofNullable(steps.poll()).map(step -> step.apply(job));
-        }
-      }
-
-      @Override
-      public void close() {
-        synchronized (FakeCoordinationService.this) {
-          closed.add(id);
-        }
-      }
-    };
   }
 
   private Job admitted(JobRequest request) {
@@ -414,7 +375,6 @@ public final class FakeCoordinationService
         JobSamples.job(100 + place),
         place,
         place,
-        null,
         null,
         () -> Content.of(Content.JSON, json.getBytes(UTF_8)));
   }

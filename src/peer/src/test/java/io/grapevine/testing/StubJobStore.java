@@ -2,13 +2,11 @@ package io.grapevine.testing;
 
 import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.Queues;
-import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.machine.DiskRoom;
 import io.grapevine.job.Content;
 import io.grapevine.job.WorkType;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import java.util.List;
-import java.util.Optional;
 
 /** A base for doubles of {@link JobStore}, with the answers of an empty store. */
 public interface StubJobStore extends JobStore, StubJobReader {
@@ -19,11 +17,6 @@ public interface StubJobStore extends JobStore, StubJobReader {
 
   @Override
   default void requestCancellations(List<CancelRequested> requests) {}
-
-  @Override
-  default Optional<Submission> startLive(WorkType type) {
-    return Optional.empty();
-  }
 
   @Override
   default List<CancelRequested> cancellations() {

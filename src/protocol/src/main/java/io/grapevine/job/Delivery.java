@@ -5,11 +5,5 @@ public enum Delivery {
   /** After a temporary failure, another worker gets the job, so it may run more than once. */
   AT_LEAST_ONCE,
   /** If a worker may have started the job, no other worker gets it. */
-  AT_MOST_ONCE,
-  /**
-   * The output is streamed to the client as the worker produces it. The job can fail over only
-   * until the first chunk has been sent to the client. It ends when the client disconnects, and
-   * neither payload nor output is stored.
-   */
-  LIVE
+  AT_MOST_ONCE
 }

@@ -41,11 +41,6 @@ public record JobSpec(
     return Objects.requireNonNull(options.maxAttempts());
   }
 
-  /** Whether the output is streamed to the client. Live jobs are never persisted. */
-  public boolean isLive() {
-    return options.delivery() == Delivery.LIVE;
-  }
-
   /** Whether its payload is a list of children, so that no worker gets the job itself. */
   public boolean isBatch() {
     return ListTypes.isBatch(payload.mediaType());

@@ -8,7 +8,7 @@ public enum JobStatus {
   SCHEDULED,
   /** The job is due, and waits for a slot. */
   QUEUED,
-  /** An offer is out for this very job, which is live or needs another attempt. */
+  /** An offer is out for this very job, which needs another attempt. */
   SOLICITING,
   /** A slot was chosen and its worker is being dialled. */
   DIALING,

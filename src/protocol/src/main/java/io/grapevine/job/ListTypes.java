@@ -1,7 +1,5 @@
 package io.grapevine.job;
 
-import java.util.regex.Pattern;
-
 /** The media types of contents that stand for other jobs. */
 public final class ListTypes {
   /** A list of children. As a result it makes its job a parent, and as a payload a batch. */
@@ -12,10 +10,6 @@ public final class ListTypes {
 
   /** The same, after a first line with the {@link CommonMembers} of all items. */
   public static final String COMMON_ITEMS = ITEMS + ";header=common";
-
-  /** Items whose media type has the parameters of their plan, as those of a crawl. */
-  private static final Pattern PLANNED_ITEMS =
-      Pattern.compile("application/vnd\\.grapevine\\.[a-z]+\\+x-ndjson;.+");
 
   private ListTypes() {}
 
@@ -29,11 +23,7 @@ public final class ListTypes {
 
   /** Whether a job with such a payload is a batch. */
   public static boolean isBatch(String mediaType) {
-    return !mediaType.equals(Content.JSON)
-        && (mediaType.equals(ITEMS)
-            || mediaType.equals(COMMON_ITEMS)
-            || isChildren(mediaType)
-            || PLANNED_ITEMS.matcher(mediaType).matches());
+    return mediaType.equals(ITEMS) || mediaType.equals(COMMON_ITEMS) || isChildren(mediaType);
   }
 
   /** The media type for the payload of a single job, which must not be taken for a batch. */

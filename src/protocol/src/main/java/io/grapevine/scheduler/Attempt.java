@@ -53,9 +53,6 @@ final class Attempt {
    */
   Instant dueAt = Instant.MAX;
 
-  /** When a running attempt exceeds its {@code attemptTimeout}. */
-  Instant timesOutAt = Instant.MAX;
-
   /** When the requester stops trying to reconnect to a lost worker. */
   Instant giveUpAt = Instant.MAX;
 
@@ -146,7 +143,7 @@ final class Attempt {
 
   /** The earliest timeout that applies in the current phase. */
   Instant timer() {
-    return min(dueAt, phase == Phase.RUNNING ? timesOutAt : giveUpAt);
+    return phase == Phase.RUNNING ? dueAt : min(dueAt, giveUpAt);
   }
 
   /**

@@ -123,7 +123,8 @@ final class Backlog {
       if (lane.place == null) {
         lane.place = fairQueue.newPlace(lane.spec());
       }
-      // Only the first job has waited at that place, so a live job need not wait for a whole claim.
+      // Only the first job has waited at that place, so a job in memory need not wait for a whole
+      // claim.
       FairQueue.Place next = lane.grants.isEmpty() ? lane.place : fairQueue.newPlace(lane.spec());
       fairQueue.add(lane.id, KindQueue.of(lane.spec(), Set.of()), next, lane.waiting());
     } else {
@@ -138,7 +139,7 @@ final class Backlog {
 
   /** Whether there is room for jobs of this lane, and the store is worth asking. */
   boolean mayClaim(Lane lane) {
-    return queue.hasRoom(lane.spec()) && !effects.now().isBefore(lane.retryAt);
+    return queue.hasRoom() && !effects.now().isBefore(lane.retryAt);
   }
 
   /** Adds credit to the next claim of a lane. From now on its jobs count as started. */

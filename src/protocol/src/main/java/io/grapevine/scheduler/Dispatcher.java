@@ -11,15 +11,11 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.Kind;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
-import io.grapevine.job.WaitReason;
-import io.grapevine.job.WaitReason.AwaitedWorker;
-import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Bid;
 import io.grapevine.job.message.Offer;
 import io.grapevine.job.message.Sample;
 import io.grapevine.job.selection.OfferAnswer;
-import io.grapevine.job.selection.Requirements;
 import io.grapevine.job.selection.ScoredBid;
 import io.grapevine.job.selection.SlotOrigin;
 import io.grapevine.libp2p.peer.PeerId;
@@ -417,9 +413,7 @@ final class Dispatcher {
       WaitingJob job = jobs.apply(id);
       Kind kind = fairQueue.queueOf(id).orElseThrow().kind();
       boolean hasRateLimit = startBudgets.of(job.spec()).hasRateLimit();
-      // A live job must not depend on the store, so it never waits for the turn of a stored one.
-      boolean isBehind =
-          !job.spec().isLive() && (claiming.contains(kind) || stopped.contains(kind.type()));
+      boolean isBehind = claiming.contains(kind) || stopped.contains(kind.type());
       if (!isAllowed(job)) {
 
         stopped.add(kind.type());
@@ -503,7 +497,8 @@ final class Dispatcher {
 
   private void claim(Lane lane, boolean awards, Instant now) {
     long largest =
-        present(lane.spec(), now)
+        registry(Kind.of(lane.spec()))
+            .present(lane.spec(), now)
             .filter(worker -> worker.isAllowed(lane.spec()))
             .mapToLong(KnownWorker::maxPayloadSize)
             .max()
@@ -667,107 +662,16 @@ final class Dispatcher {
     return fairQueue.size(Kind.of(job));
   }
 
+  /** Whether a kind that can expect a bid has to let other kinds make their offers first. */
+  boolean waitsToOffer(Kind kind) {
+    return likely.isWaiting(kind) || possible.isWaiting(kind);
+  }
+
   /** Whether peers announce the type of a job, and have not been asked for it lately. */
   boolean hasUnaskedWorkers(JobSpec job, Instant now) {
     Kind kind = Kind.of(job);
     return capable.applyAsInt(job.type()) > 0
         && mayGetBids(kind, now)
         && !registry(kind).offers().isRecent(now);
-  }
-
-  /**
-   * Why workers cannot do a job. A bidder that does not accept its payload size or its client
-   * counts as refusing, too.
-   */
-  List<Refusal> refusals(JobSpec job, Instant now) {
-    return Stream.concat(
-            present(job, now).filter(one -> !one.accepts(job)).map(one -> refusal(job, one)),
-            registry(Kind.of(job)).offers().refusals().stream()
-                .filter(one -> job.options().accepts(one.worker())))
-        .limit(Job.MAX_BIDS)
-        .toList();
-  }
-
-  private static Refusal refusal(JobSpec job, KnownWorker worker) {
-    if (!worker.isAllowed(job)) {
-      return new Refusal(
-          0,
-          worker.id(),
-          RefusalReason.NOT_ALLOWED,
-          "this client is not allowed to send work here");
-    }
-    String detail =
-        "the payload has %s bytes, and its free disk space or grapevine.worker.max-payload-size allows %s"
-            .formatted(job.payload().size(), worker.maxPayloadSize());
-    return new Refusal(0, worker.id(), RefusalReason.UNSUITABLE, detail);
-  }
-
-  private Stream<KnownWorker> present(JobSpec job, Instant now) {
-    return registry(Kind.of(job)).workers().stream()
-        .filter(worker -> worker.isPresent(now) && job.options().accepts(worker.id()));
-  }
-
-  /** The rate limits of the workers for a job; empty unless every one of them is at a limit. */
-  List<Refusal> limits(JobSpec job, Instant now) {
-    Throttle throttle = registry(Kind.of(job)).throttle();
-    List<KnownWorker> able = present(job, now).filter(one -> one.accepts(job)).toList();
-    List<Refusal> limits =
-        able.stream().flatMap(one -> throttle.reason(one.id(), now).stream()).toList();
-    return limits.size() == able.size() ? limits : List.of();
-  }
-
-  /** Explains to a client why a job, or the first one of a lane, has no worker yet. */
-  WaitReason waitReason(JobId id, Instant now) {
-    WaitingJob waiting = jobs.apply(id);
-    JobSpec job = waiting.spec();
-    Kind kind = Kind.of(job);
-    double usual = registry(kind).usualSeconds();
-
-    List<KnownWorker> able = present(job, now).filter(one -> one.accepts(job)).toList();
-    List<KnownWorker> allowed = able.stream().filter(one -> waiting.mayStartAt(one, now)).toList();
-    List<KnownWorker> free =
-        allowed.stream().filter(one -> !one.isResting(now) && !isBusy(one, now)).toList();
-    List<KnownWorker> busy =
-        allowed.stream()
-            .filter(one -> isBusy(one, now))
-            .filter(one -> free.stream().allMatch(other -> isBetter(job, one, other, usual, now)))
-            .toList();
-    Cause cause;
-    if (!isAllowed(waiting)) {
-      cause = startBudgets.of(job).isPaused() ? Cause.PAUSED : Cause.RATE_LIMIT;
-    } else if (!fairQueue.has(id) || (allowed.isEmpty() && !able.isEmpty())) {
-      cause = Cause.RETRY;
-    } else if (!queue.mayStart(id)) {
-      cause = Cause.REQUESTER_FULL;
-    } else if (likely.isWaiting(kind) || possible.isWaiting(kind)) {
-      cause = Cause.SLOT;
-    } else if (able.isEmpty()) {
-      cause =
-          present(job, now).anyMatch(one -> one.isAllowed(job)) ? Cause.TOO_LARGE : Cause.NO_WORKER;
-    } else if (busy.isEmpty()) {
-      cause = Cause.TURN;
-    } else {
-      cause = free.isEmpty() ? Cause.BUSY : Cause.BETTER_WORKER;
-    }
-    List<AwaitedWorker> awaited =
-        (busy.isEmpty() ? free : busy)
-            .stream()
-                .map(one -> new AwaitedWorker(one.id(), one.freeIn(usual, now)))
-                .sorted(
-                    Comparator.comparing(
-                        AwaitedWorker::freeIn, Comparator.nullsLast(Comparator.naturalOrder())))
-                .toList();
-    return new WaitReason(cause, awaited, refusals(job, now), fairQueue.size(kind));
-  }
-
-  private static boolean isBusy(KnownWorker worker, Instant now) {
-    return worker.free(now) == 0 && !worker.hasRoom();
-  }
-
-  private static boolean isBetter(
-      JobSpec job, KnownWorker one, KnownWorker other, double usual, Instant now) {
-    Requirements wanted = job.options().requirements();
-    return one.expectedSeconds(usual, now) < other.expectedSeconds(usual, now)
-        || wanted.score(one.attributes()) > wanted.score(other.attributes());
   }
 }

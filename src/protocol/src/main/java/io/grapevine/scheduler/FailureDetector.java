@@ -8,13 +8,11 @@ import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AwardCredential;
 import io.grapevine.job.Contact;
 import io.grapevine.job.Delivery;
-import io.grapevine.job.Failure;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.scheduler.Attempt.Phase;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -36,15 +34,15 @@ import java.util.function.Supplier;
  * again at once, and that dial fails. After a pause of 250 ms the next one succeeds, the worker
  * confirms that it still runs the attempt, and the history of the job shows nothing of it.
  *
- * <p>All stored jobs have the same patience. A worker may be silent for one lease, or for a tenth
- * of the time that the attempt has run if that is more. After that the attempt is <em>overdue</em>:
- * the job asks for a slot elsewhere, but its worker is still dialled, and carries on if it answers
+ * <p>All jobs have the same patience. A worker may be silent for one lease, or for a tenth of the
+ * time that the attempt has run if that is more. After that the attempt is <em>overdue</em>: the
+ * job asks for a slot elsewhere, but its worker is still dialled, and carries on if it answers
  * before another one has a slot. A worker that closes its connection and cannot be reached for a
  * second has most likely died, so it is overdue at once. The timeouts of the attempt and of the job
  * limit every wait.
  *
  * <p>A job that may not start again has nowhere to move. It waits for at least a minute, and then
- * fails. A live job never reconnects, because output may be lost with its connection.
+ * fails.
  */
 final class FailureDetector {
   /** The longest search after a restart for the worker of an at-most-once job. */
@@ -119,10 +117,7 @@ final class FailureDetector {
     attempt.dueAt = min(atMostIn(config.dialTimeout()), attempt.giveUpAt);
     Duration limit = spec.options().attemptTimeout();
     // The worker stops by itself after this time, even if no message reaches it.
-    Duration workTime =
-        limit == null
-            ? timeLeft()
-            : min(spec.isLive() ? limit.plus(config.dialTimeout()) : limit, timeLeft());
+    Duration workTime = limit == null ? timeLeft() : min(limit, timeLeft());
     var award =
         new SchedulerEffect.Dial(
             spec,
@@ -161,14 +156,12 @@ final class FailureDetector {
     attempt.dueAt = max(attempt.dueAt, min(atMostIn(config.dialTimeout()), timeoutOf(attempt)));
   }
 
-  /** The worker has confirmed the award, which starts its lease. */
+  /**
+   * The worker has confirmed the award, which starts its lease. While it is heard, it applies the
+   * {@code attemptTimeout} itself, since only it knows when the handler began.
+   */
   void confirmed(Attempt attempt) {
-    // A worker that is heard applies the timeout itself, since only it knows when the handler
-    // began.
-    attempt.timesOutAt = spec.isLive() ? timeoutOf(attempt) : Instant.MAX;
     if (attempt.isLost()) {
-      // The worker may have finished meanwhile, and gets the time to send its result.
-      attempt.timesOutAt = max(attempt.timesOutAt, now().plus(config.reconnect().grace()));
       attempt.reconnects++;
     }
     attempt.phase = Phase.RUNNING;
@@ -192,7 +185,6 @@ final class FailureDetector {
    */
   void resultAnnounced(Attempt attempt, boolean hasRoom) {
     attempt.isFinished = true;
-    attempt.timesOutAt = Instant.MAX;
     attempt.isResultWaiting = !hasRoom;
     renewLease(attempt);
     if (!hasRoom) {
@@ -236,9 +228,6 @@ final class FailureDetector {
 
   /** How long the worker may be silent from now on. */
   private Duration patience(Attempt attempt) {
-    if (spec.isLive()) {
-      return config.lease();
-    }
     Duration worked = Duration.between(attempt.start(now()), now());
     Duration patience = max(config.lease(), worked.dividedBy(PATIENCE_PARTS));
     return mayStartAgain.getAsBoolean() ? patience : max(patience, LAST_START_PATIENCE);
@@ -247,7 +236,7 @@ final class FailureDetector {
   private Instant timeoutOf(Attempt attempt) {
     Duration limit = spec.options().attemptTimeout();
     Instant start = requireNonNullElse(attempt.startedAt, attempt.awardedAt);
-    if (!spec.isLive() && (attempt.isHeld || spec.payload().bytes().isLarge())) {
+    if (attempt.isHeld || spec.payload().bytes().isLarge()) {
       // It may have waited for a slot or for its payload until its worker was last heard.
       start = max(start, heardAt);
     }
@@ -256,7 +245,7 @@ final class FailureDetector {
     }
     Instant end = min(start, now()).plus(limit);
     // A handler may be overdue, and must not run twice because of one broken connection.
-    return spec.isLive() ? end : max(end, heardAt.plus(config.lease()));
+    return max(end, heardAt.plus(config.lease()));
   }
 
   // Silence
@@ -272,13 +261,8 @@ final class FailureDetector {
     };
   }
 
-  /** A running attempt has reached its {@code attemptTimeout} or the end of its lease. */
+  /** A running attempt has reached the end of its lease. */
   private Optional<Loss> late(Attempt attempt) {
-    if (isPast(attempt.timesOutAt)) {
-      String detail =
-          Failure.timedOut(Objects.requireNonNull(spec.options().attemptTimeout())).detail();
-      return Optional.of(new Loss(attempt, AttemptEnd.TIMED_OUT, detail, true));
-    }
     if (isOnlyOverloaded(attempt)) {
       attempt.dueAt = now().plus(config.lease());
       return Optional.empty();
@@ -326,9 +310,7 @@ final class FailureDetector {
     if (isPast(attempt.confirmedAt.plus(config.lease()))) {
       attempt.reconnects = 0;
     }
-    if (attempt.phase == Phase.DIALING
-        || spec.isLive()
-        || attempt.reconnects >= ReconnectPolicy.MAX_IN_A_ROW) {
+    if (attempt.phase == Phase.DIALING || attempt.reconnects >= ReconnectPolicy.MAX_IN_A_ROW) {
       return Optional.of(
           new Loss(attempt, AttemptEnd.CONNECTION_LOST, detail, attempt.mayHaveBegun()));
     }
@@ -358,7 +340,7 @@ final class FailureDetector {
     lost.dueAt = now().plus(config.reconnect().pause(lost));
     lost.failedDials++;
     lost.dialError = error;
-    boolean mayMove = mayStartAgain.getAsBoolean() && !spec.isLive() && !isPast(timeoutOf(lost));
+    boolean mayMove = mayStartAgain.getAsBoolean() && !isPast(timeoutOf(lost));
     if (mayMove && !lost.isOverdue && !lost.dueAt.isBefore(lost.giveUpAt)) {
       lost.isOverdue = true;
       lost.giveUpAt = timeoutOf(lost);
@@ -384,8 +366,7 @@ final class FailureDetector {
   /** Whether a timer is seconds late, which shows that this machine was suspended. */
   boolean wasAsleep() {
     Duration late = config.reconnect().grace();
-    return !spec.isLive()
-        && attempts.has(
+    return attempts.has(
             each -> each.isOpen() && isPast(min(each.timer(), deadline.get()).plus(late)))
         && !attempts.has(each -> each.phase == Phase.DIALING);
   }

@@ -57,11 +57,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Every change is recorded through the {@link WriteAhead}, and {@link #resume} rebuilds the
  * state from those entries after a restart. Workers that may have the job are then dialled before
  * any other one gets it, since they may have finished meanwhile.
- *
- * <p>This class is the whole story of an ordinary job. {@link LiveAttempts} overrides the steps in
- * which a live one differs.
  */
-sealed class JobAttempts implements WaitingJob permits LiveAttempts {
+final class JobAttempts implements WaitingJob {
   /** How long a job waits for new bidders when all known workers pause until after its deadline. */
   static final Duration LAST_CHANCE = Duration.ofSeconds(1);
 
@@ -71,6 +68,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
   final JobSpec spec;
   final WriteAhead writeAhead;
   private final Dispatcher dispatcher;
+  private final WaitReasons waitReasons;
   private final Effects effects;
   private final SchedulerConfig config;
   private final WorkerRegistry registry;
@@ -78,9 +76,9 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
   /** When its timeout ends. */
   private Instant deadline;
 
-  final AttemptBudget attempts;
-  final FailureDetector detector;
-  final OutcomeFactory outcomes;
+  private final AttemptBudget attempts;
+  private final FailureDetector detector;
+  private final OutcomeFactory outcomes;
   private final RetryBackoff backoff;
   private final Mismatches mismatches;
 
@@ -103,17 +101,20 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
    * A job without attempts.
    *
    * @param dueAt when its timeout started
+   * @param finished runs when the job leaves this scheduler
    */
   JobAttempts(
       JobSpec spec,
       Instant dueAt,
       SchedulerConfig config,
       Dispatcher dispatcher,
+      WaitReasons waitReasons,
       Effects effects,
       Runnable finished) {
     this.spec = spec;
     this.deadline = dueAt.plus(spec.timeout());
     this.dispatcher = dispatcher;
+    this.waitReasons = waitReasons;
     this.effects = effects;
     this.writeAhead = new WriteAhead(spec, effects, finished);
     this.config = config;
@@ -121,9 +122,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
     registry.countJobs(1);
 
     this.attempts =
-        new AttemptBudget(
-            spec.maxAttempts(),
-            !spec.isLive() && spec.options().delivery() != Delivery.AT_MOST_ONCE);
+        new AttemptBudget(spec.maxAttempts(), spec.options().delivery() != Delivery.AT_MOST_ONCE);
     this.mismatches = new Mismatches(attempts, registry);
     this.outcomes = new OutcomeFactory(spec, config.self(), attempts);
 
@@ -140,26 +139,6 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
             this::mayStartAgain);
   }
 
-  /**
-   * Creates the state machine that suits a job.
-   *
-   * @param dueAt when its timeout started
-   * @param finished runs when the job leaves this scheduler
-   */
-  static JobAttempts of(
-      JobSpec spec,
-      Instant dueAt,
-      SchedulerConfig config,
-      Dispatcher dispatcher,
-      Effects effects,
-      Runnable finished) {
-
-    if (spec.isLive()) {
-      return new LiveAttempts(spec, dueAt, config, dispatcher, effects, finished);
-    }
-    return new JobAttempts(spec, dueAt, config, dispatcher, effects, finished);
-  }
-
   static boolean mayRunTwice(JobSpec job) {
     return job.options().delivery() != Delivery.AT_MOST_ONCE && job.maxAttempts() > 1;
   }
@@ -168,7 +147,6 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
   static boolean mayBeHeld(JobSpec job) {
     JobOptions options = job.options();
     return mayRunTwice(job)
-        && !job.isLive()
         && options.concurrency() == null
         && options.requirements().soft().isEmpty()
         && options.preferredWorker() == null
@@ -212,7 +190,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
   }
 
   /** Whether the work could be repeated if the open attempt were lost. */
-  boolean mayStartAgain() {
+  private boolean mayStartAgain() {
     return mayRunTwice(spec) && attempts.hasSpareStart();
   }
 
@@ -261,7 +239,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
   /** Called when the job is removed from this scheduler. Its workers are not stopped. */
   void detach() {
     registry.countJobs(-1);
-    attempts.open().forEach(each -> registry.ended(spec, each, now()));
+    attempts.open().forEach(each -> registry.ended(each, now()));
   }
 
   /** When to call {@link #deadlineReached}; empty if no timer is set. */
@@ -317,9 +295,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
     }
     switch (event) {
       case AttemptEvent.ResultReceived result -> resultReceived(attempt, result);
-      case AttemptEvent _ when isOver() -> {}
-      case AttemptEvent.OutputBegun _ -> outputReceived(attempt);
-      case AttemptEvent _ when !attempt.isOpen() -> {}
+      case AttemptEvent _ when isOver() || !attempt.isOpen() -> {}
       case AttemptEvent.AwardConfirmed _ -> confirmed(attempt);
       case AttemptEvent.AwardDeclined it -> declined(attempt, it.reason(), it.detail());
       case AttemptEvent.DialFailed it ->
@@ -383,7 +359,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
         failForGood(last, Objects.requireNonNull(last.failure));
       }
     } else if (!hasWorker() && isPast(lastChance)) {
-      lastChance = nextLastChance();
+      lastChance = Instant.MAX;
       backoff
           .end(now())
           .filter(end -> !end.isBefore(deadline) && !mayAnyoneStart())
@@ -398,11 +374,6 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
   /** Whether a worker has rejected the payload, and one with another schema may still take it. */
   boolean awaitsOtherSchema() {
     return !hasWorker() && mismatches.pending().isPresent();
-  }
-
-  /** When a job that has had its last chance is checked again. */
-  Instant nextLastChance() {
-    return Instant.MAX;
   }
 
   private boolean mayAnyoneStart() {
@@ -427,7 +398,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
         return;
       }
     }
-    List<Refusal> limits = limit().map(List::of).orElseGet(() -> dispatcher.limits(spec, now()));
+    List<Refusal> limits = limit().map(List::of).orElseGet(() -> waitReasons.limits(spec, now()));
     if (!hasWorker() && attempts.starts() == 0 && !limits.isEmpty()) {
       end(outcomes.expiredAtLimit("The worker said: " + limits.getFirst().detail()), null);
     } else if (attempts.last().isPresent()) {
@@ -439,7 +410,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
     } else if (dispatcher.hasUnaskedWorkers(spec, now())) {
       end(outcomes.expiredUnoffered(), null);
     } else {
-      Collection<Refusal> refusals = dispatcher.refusals(spec, now());
+      Collection<Refusal> refusals = waitReasons.refusals(spec, now());
       refusals.forEach(
           refusal -> writeAhead.record(new JobEvent.BidRefused(spec.id(), now(), refusal)));
       end(outcomes.refused(refusals, registry.offers().recipients()), null);
@@ -455,11 +426,11 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
         || (startBudget.hasRateLimit() && !registry.offers().isRecent(now()));
   }
 
-  void end(Outcome outcome, @Nullable Content result) {
+  private void end(Outcome outcome, @Nullable Content result) {
     long reward = dispatcher.startBudgets().of(spec).reward();
     Outcome rewarded =
         result == null || outcome.worker() == null ? outcome : outcome.withReward(reward);
-    if (result != null && !spec.isLive() && ListTypes.isChildren(result.mediaType())) {
+    if (result != null && ListTypes.isChildren(result.mediaType())) {
       writeAhead.fanOut(rewarded, result);
     } else {
       writeAhead.conclude(rewarded, result);
@@ -468,11 +439,11 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
 
   // Time
 
-  Instant now() {
+  private Instant now() {
     return effects.now();
   }
 
-  boolean isPast(Instant instant) {
+  private boolean isPast(Instant instant) {
     return !now().isBefore(instant);
   }
 
@@ -480,7 +451,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
     return Duration.between(now(), deadline);
   }
 
-  boolean isTimeLeft() {
+  private boolean isTimeLeft() {
     return now().isBefore(deadline);
   }
 
@@ -608,13 +579,10 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
     }
   }
 
-  /** Handles output that comes ahead of the result. An ordinary job has none. */
-  void outputReceived(Attempt attempt) {}
-
   /** The handler failed, or was stopped, or will not start. */
   private void workFailed(Attempt attempt, AttemptEvent.WorkFailed event) {
     Failure failure = event.failure();
-    boolean isLimit = isLimit(failure);
+    boolean isLimit = failure.code().isLimit();
     if (!event.started()) {
       creditOf(attempt).stop();
     }
@@ -636,7 +604,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
       }
       // The work did not begin, so even an at-most-once job may wait again.
       failOver(attempt, AttemptEnd.NOT_BEGUN, failure.detail(), false);
-    } else if (failure.schema() != null && !spec.isLive()) {
+    } else if (failure.schema() != null) {
       failOver(attempt, AttemptEnd.NOT_BEGUN, failure.detail(), false);
     } else if (failure.code() == FailureCode.DEADLINE_EXCEEDED
         && spec.options().attemptTimeout() != null) {
@@ -664,12 +632,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
     return attempt.awardedBy.equals(config.self());
   }
 
-  /** Whether the failure only says that the work could not begin, because of a rate limit. */
-  boolean isLimit(Failure failure) {
-    return failure.code().isLimit();
-  }
-
-  boolean isRetried(Failure failure) {
+  private boolean isRetried(Failure failure) {
     return failure.retryable() && spec.options().delivery() != Delivery.AT_MOST_ONCE;
   }
 
@@ -682,7 +645,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
     if (!attempt.isProvenBy(event.receipt(), config.self())) {
       invalidResult(attempt, "the receipt is for another attempt, requester or worker");
     } else {
-      if (!spec.isLive() && isOwn(attempt)) {
+      if (isOwn(attempt)) {
         registry
             .worker(attempt.worker)
             .delivered(attempt, event.receipt().usage(), event.slotFor().isPositive(), now());
@@ -692,7 +655,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
   }
 
   /** Ends the job with a result whose receipt is right. */
-  void delivered(Attempt attempt, AttemptEvent.ResultReceived event) {
+  private void delivered(Attempt attempt, AttemptEvent.ResultReceived event) {
     registry.worker(attempt.worker).works(now());
     endOthers(attempt, "delivered first");
     attempt.failure = null;
@@ -702,7 +665,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
     writeAhead.acknowledge(attempt.id);
   }
 
-  void invalidResult(Attempt attempt, String detail) {
+  private void invalidResult(Attempt attempt, String detail) {
     if (attempt.isOpen()) {
       failOver(attempt, AttemptEnd.INVALID_RESULT, detail, attempt.mayHaveBegun());
     }
@@ -737,11 +700,6 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
         worker.forgetSlots();
       }
     }
-    continueAfter(attempt, mayHaveStarted);
-  }
-
-  /** Decides what follows an attempt that has ended without a result. */
-  void continueAfter(Attempt attempt, boolean mayHaveStarted) {
     if (mayHaveStarted && spec.options().delivery() == Delivery.AT_MOST_ONCE) {
       end(outcomes.possiblyStarted(attempt), null);
     } else if (!hasWorker()) {
@@ -817,7 +775,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
   }
 
   /** Cancels all open attempts but one. {@code what} says what that one did, for the history. */
-  void endOthers(Attempt decisive, String what) {
+  private void endOthers(Attempt decisive, String what) {
     for (Attempt each : attempts.open()) {
       if (each != decisive) {
         if (each.mayHaveBegun()) {
@@ -830,15 +788,15 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
   }
 
   /** Ends all open attempts; returns the first one, if there was one. */
-  Optional<Attempt> endAll(AttemptEnd end, String detail) {
+  private Optional<Attempt> endAll(AttemptEnd end, String detail) {
     Optional<Attempt> first = attempts.first(Attempt::isOpen);
     attempts.open().forEach(each -> end(each, end, detail));
     return first;
   }
 
-  void end(Attempt attempt, AttemptEnd end, String detail) {
+  private void end(Attempt attempt, AttemptEnd end, String detail) {
     attempt.ended(end, detail);
-    registry.ended(spec, attempt, now());
+    registry.ended(attempt, now());
     writeAhead.record(
         new JobEvent.AttemptEnded(spec.id(), now(), attempt.id, end, detail, attempt.failure));
     switch (end) {

@@ -196,14 +196,7 @@ final class KnownWorker {
     obtainable = inUse + bid.slots() + Math.max(0, load.slots() - load.running() - load.reserved());
     credit.granted(inUse + bid.slots());
     // The bid counts all reserved slots, so subtract those whose awards were still in flight.
-    // Credit expires like a slot, so a store that hangs keeps no live job from its worker.
-    double validFor = bid.validFor().toNanos() / 1e9;
-    long expired =
-        unsent.keySet().stream()
-            .map(running::get)
-            .filter(it -> it != null && it.seconds(now) > validFor)
-            .count();
-    long free = bid.slots() - Math.max(0, running.size() - expired - inUse);
+    int free = bid.slots() - Math.max(0, running.size() - inUse);
     slots.clear();
     for (int i = 0; i < free; i++) {
       add(new Slot(bid.reservation(), origin), now.plus(bid.validFor()));
@@ -384,7 +377,9 @@ final class KnownWorker {
     return running.remove(award);
   }
 
-  /** A job succeeded; the stopwatch is absent if its time says nothing about the worker. */
+  /**
+   * A job succeeded. The stopwatch is absent for a result that came after its attempt had ended.
+   */
   void succeeded(@Nullable Stopwatch stopwatch) {
     failures = 0;
     restsUntil = Instant.MIN;

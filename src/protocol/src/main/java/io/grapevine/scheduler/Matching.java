@@ -84,15 +84,8 @@ final class Matching {
    *
    * @param seconds until the result, once the job has a slot
    * @param cost these seconds, up to {@link #PREFERENCE} times if it misses soft requirements
-   * @param isWarm whether it had the latest job with the same soft requirements
    */
-  private record Option(
-      KnownWorker worker, boolean isFree, double seconds, double cost, boolean isWarm) {
-    /** A warm cache cancels the penalty for missed soft requirements, but no job waits for it. */
-    double costIfFree() {
-      return isWarm ? seconds : cost;
-    }
-  }
+  private record Option(KnownWorker worker, boolean isFree, double seconds, double cost) {}
 
   private record Ranked(Option option, ChoiceReason reason) {}
 
@@ -155,7 +148,7 @@ final class Matching {
             || best.worker.running() > 0
             || isTried
             || best.seconds >= LONG_SECONDS
-            || best.costIfFree() > best.seconds;
+            || best.cost > best.seconds;
     Instant answersBy =
         askedAt.plus(preferred != null ? MAX_PATIENCE : part(best.seconds, PATIENCE_PARTS));
     if (isWorthAnswers && now.isBefore(answersBy)) {
@@ -271,9 +264,7 @@ final class Matching {
               ? 0
               : soft.stream().filter(one -> !one.isMetBy(worker.attributes())).count();
       double cost = seconds * (1 + (PREFERENCE - 1) * missed / Math.max(1, soft.size()));
-      options.add(
-          new Option(
-              worker, worker.free(now) > 0, seconds, cost, registry.hasServed(soft, worker)));
+      options.add(new Option(worker, worker.free(now) > 0, seconds, cost));
     }
     return options;
   }
@@ -301,9 +292,9 @@ final class Matching {
                   open, Comparator.comparingDouble(this::work).thenComparing(leastUsed)),
               ChoiceReason.LEAST_WORK);
       case SOONEST -> {
-        double soonest = open.stream().mapToDouble(Option::costIfFree).min().orElseThrow();
+        double soonest = open.stream().mapToDouble(Option::cost).min().orElseThrow();
         List<Option> soon =
-            open.stream().filter(one -> one.costIfFree() <= soonest * EQUAL_FACTOR).toList();
+            open.stream().filter(one -> one.cost <= soonest * EQUAL_FACTOR).toList();
         yield new Ranked(
             Collections.min(soon, leastUsed),
             soon.size() == 1 ? ChoiceReason.SOONEST : ChoiceReason.LEAST_LOADED);
@@ -322,7 +313,7 @@ final class Matching {
   private static double jobsDoneSooner(Option chosen, List<Option> options, Instant now) {
     double jobs = 0;
     for (Option other : options) {
-      double times = chosen.costIfFree() / other.cost;
+      double times = chosen.cost / other.cost;
       if (times > EQUAL_FACTOR) {
         jobs += other.worker.jobsWithin(times * other.seconds, other.seconds, now);
       }

@@ -171,12 +171,6 @@ final class OutcomeFactory {
     return failed(Optional.of(last), permanent(FailureCode.POSSIBLY_STARTED, lastError() + detail));
   }
 
-  /** A worker was lost after its client had seen some of the output. */
-  Outcome outputBroken(Attempt last) {
-    String detail = "The output is not complete, because its worker was lost or stopped.";
-    return failed(Optional.of(last), permanent(FailureCode.WORK_FAILED, detail));
-  }
-
   Outcome cancelled(Optional<Attempt> last, String reason) {
     String detail = reason.isBlank() ? "The client cancelled the job." : reason;
     return failed(last, permanent(FailureCode.CANCELLED, detail));
@@ -185,7 +179,7 @@ final class OutcomeFactory {
   /**
    * The outcome of a job that reached its deadline after at least one award.
    *
-   * @param last the attempt that was live then, if one was
+   * @param last the attempt that was open then, if one was
    */
   Outcome expired(Optional<Attempt> last) {
     String detail = "The job was not done within its " + seconds(spec.timeout()) + ".";

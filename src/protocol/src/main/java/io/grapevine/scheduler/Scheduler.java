@@ -10,7 +10,6 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Kind;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.Refusal;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.DamagedDataException;
@@ -20,12 +19,10 @@ import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import io.grapevine.scheduler.queue.FairQueue;
 import io.grapevine.scheduler.queue.JobQueue;
-import io.grapevine.scheduler.queue.JobQueueLimits;
 import io.grapevine.scheduler.queue.KindQueue;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -33,9 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
@@ -96,6 +91,7 @@ public final class Scheduler {
   private final JobQueue queue;
   private final FairQueue fairQueue;
   private final Dispatcher dispatcher;
+  private final WaitReasons waitReasons;
   private final Backlog backlog;
   private final StartBudgets startBudgets = new StartBudgets();
   private final JobRecovery recovery = new JobRecovery();
@@ -120,9 +116,6 @@ public final class Scheduler {
    * says but not its signature, which the broadcast needs.
    */
   private final Map<JobId, Outcome> unpublished = new LinkedHashMap<>();
-
-  /** Actions that run after the current step, like separate events. */
-  private final Queue<Runnable> later = new ArrayDeque<>();
 
   private boolean owned = true;
   private boolean draining;
@@ -165,6 +158,7 @@ public final class Scheduler {
             this::waiting,
             this::award,
             random);
+    this.waitReasons = new WaitReasons(dispatcher, queue);
   }
 
   /**
@@ -175,7 +169,9 @@ public final class Scheduler {
    */
   public List<SchedulerEffect> handle(SchedulerEvent event, Instant now) {
     apply(event, now);
-    settle(awardsJobs());
+    if (awardsJobs()) {
+      dispatcher.dispatch(now);
+    }
     return effects.take();
   }
 
@@ -185,7 +181,6 @@ public final class Scheduler {
    */
   public List<SchedulerEffect> handleAmongOthers(SchedulerEvent event, Instant now) {
     apply(event, now);
-    settle(false);
     return effects.take();
   }
 
@@ -233,7 +228,7 @@ public final class Scheduler {
       case SchedulerEvent.OwnershipRegained() -> owned = true;
       case SchedulerEvent.Drain() -> drain();
       case SchedulerEvent.CancelAll(var reason) ->
-          List.copyOf(jobs.keySet()).forEach(id -> cancel(id, reason));
+          List.copyOf(jobs.keySet()).forEach(id -> cancel(new CancelRequested(id, reason)));
       case SchedulerEvent.DeadlineReached() -> deadlineReached();
     }
   }
@@ -264,71 +259,25 @@ public final class Scheduler {
     return new SchedulerLoad(queue.active(), unfinished, effects.unwritten());
   }
 
-  /** The waiting live jobs by their type, which the store cannot count. */
-  public Map<WorkType, Long> waitingByType() {
-    Map<WorkType, Long> waiting = new TreeMap<>();
-    for (JobAttempts job : jobs.values()) {
-      if (!job.isOver() && !job.hasWorker() && job.spec.isLive()) {
-        waiting.merge(job.spec.type(), 1L, Long::sum);
-      }
-    }
-    return waiting;
-  }
-
   /** What a job waits for; empty if it has a worker, or is not an unfinished job here. */
   public Optional<WaitReason> waitReason(JobId id, Instant now) {
     JobAttempts job = jobs.get(id);
     if (job == null || job.hasWorker() || job.isOver()) {
       return Optional.empty();
     }
-    // A rate limit that this job has met itself comes before those that hold back its whole kind.
-    List<Refusal> limits =
-        job.limit(now)
-            .map(List::of)
-            .orElseGet(() -> fairQueue.has(id) ? dispatcher.limits(job.spec, now) : List.of());
-    return Optional.of(waitReason(id, limits, now));
+    return Optional.of(waitReasons.of(job, now));
   }
 
   /**
    * What the stored jobs of a lane wait for; empty if this requester has not seen that lane yet.
    */
   public Optional<WaitReason> waitReason(long lane, Instant now) {
-    return backlog.find(lane).map(it -> waitReason(it.id, dispatcher.limits(it.spec(), now), now));
+    return backlog.find(lane).map(it -> waitReasons.of(it, now));
   }
 
   /** Whether the queue of a job is paused, whichever requester has that job. */
   public boolean isPaused(JobSpec job) {
     return startBudgets.of(job).isPaused();
-  }
-
-  private WaitReason waitReason(JobId id, List<Refusal> limits, Instant now) {
-    if (limits.isEmpty()) {
-      WaitReason reason = dispatcher.waitReason(id, now);
-      JobAttempts job = jobs.get(id);
-      if (reason.cause() == WaitReason.Cause.RETRY && job != null && job.awaitsOtherSchema()) {
-        return new WaitReason(WaitReason.Cause.MISMATCH, List.of(), reason.refusals(), 1);
-      }
-      return reason.cause() == WaitReason.Cause.RETRY && job != null
-          ? new WaitReason(reason.cause(), List.of(), reason.refusals(), 1, job.pauseLeft(now))
-          : reason;
-    }
-    Kind kind = Kind.of(waiting(id).spec());
-    Instant pauseEnd = dispatcher.registry(kind).throttle().pausedUntil();
-    Duration pause = pauseEnd.isAfter(now) ? Duration.between(now, pauseEnd) : null;
-    return new WaitReason(
-        WaitReason.Cause.THROTTLED, List.of(), limits, fairQueue.size(kind), pause);
-  }
-
-  /** Runs the deferred actions and awards jobs, until neither causes further work. */
-  private void settle(boolean awards) {
-    do {
-      for (Runnable next = later.poll(); next != null; next = later.poll()) {
-        next.run();
-      }
-      if (awards) {
-        dispatcher.dispatch(effects.now());
-      }
-    } while (!later.isEmpty());
   }
 
   /**
@@ -343,11 +292,9 @@ public final class Scheduler {
     JobSpec spec = entry.spec();
     if (draining) {
       reject(spec, Rejection.STOPPING);
-    } else if (needsStore(spec) && (effects.isBehind() || recovery.isFull() || !owned)) {
+    } else if (effects.isBehind() || recovery.isFull() || !owned) {
       reject(spec, Rejection.STORE_UNAVAILABLE);
-    } else if (spec.isLive() && !queue.hasRoom(spec)) {
-      reject(spec, Rejection.QUEUE_FULL);
-    } else if (!spec.isLive()) {
+    } else {
       dispatcher
           .grantIfAlone(spec, effects.now())
           .ifPresentOrElse(
@@ -356,26 +303,18 @@ public final class Scheduler {
                 award(spec.id(), grant);
               },
               () -> effects.add(new SchedulerEffect.Enqueue(entry)));
-    } else {
-      await(admit(entry));
     }
   }
 
-  /** Live jobs are in memory only, so no other requester ever continues them. */
-  private static boolean needsStore(JobSpec spec) {
-    return !spec.isLive();
-  }
-
   private void reject(JobSpec spec, Rejection reason) {
-    effects.add(new SchedulerEffect.Rejected(spec.id(), reason, JobQueueLimits.MIN_RETRY_AFTER));
+    effects.add(new SchedulerEffect.Rejected(spec.id(), reason));
   }
 
   /** Takes a new job into memory, and stores it as claimed by this requester. */
-  private JobAttempts admit(JobEvent.Submitted entry) {
+  private void admit(JobEvent.Submitted entry) {
     queue.enter(entry.spec());
-    JobAttempts job = addJob(entry.spec(), entry.at());
+    addJob(entry.spec(), entry.at());
     admissions.put(entry.job(), new Admission(entry, effects.write(entry, null)));
-    return job;
   }
 
   /**
@@ -383,7 +322,8 @@ public final class Scheduler {
    */
   private JobAttempts addJob(JobSpec spec, Instant dueAt) {
     JobAttempts job =
-        JobAttempts.of(spec, dueAt, config, dispatcher, effects, () -> concluded(spec));
+        new JobAttempts(
+            spec, dueAt, config, dispatcher, waitReasons, effects, () -> concluded(spec));
     jobs.put(spec.id(), job);
     return job;
   }
@@ -411,7 +351,7 @@ public final class Scheduler {
     if (isIdle) {
       queue.stop(id);
     }
-    if (!job.spec.isLive() && isIdle != idleClaims.has(id)) {
+    if (isIdle != idleClaims.has(id)) {
       idleClaims.set(id, Optional.of(effects.now().plus(MAX_IDLE_CLAIM)).filter(_ -> isIdle));
     }
   }
@@ -425,7 +365,7 @@ public final class Scheduler {
     boolean stays =
         (job.pauseLeft(effects.now()).isPositive() || job.awaitsOtherSchema())
             && job.isAnyWorkerPresent()
-            && queue.hasRoomToSpare(job.spec);
+            && queue.hasRoomToSpare();
     if (!stays) {
       giveBack(job);
     }
@@ -501,10 +441,6 @@ public final class Scheduler {
       remove(id);
       leaveQueue(id);
     }
-  }
-
-  private void cancel(JobId id, String reason) {
-    cancel(new CancelRequested(id, reason));
   }
 
   private void cancel(CancelRequested request) {
@@ -591,10 +527,7 @@ public final class Scheduler {
     List.copyOf(jobs.keySet()).forEach(this::leaveIfDraining);
   }
 
-  /**
-   * Jobs without a worker are left to the store, for the next start, or for another requester. The
-   * client of a live job can ask another peer at once.
-   */
+  /** Jobs without a worker are left to the store, for the next start, or for another requester. */
   private void leaveIfDraining(JobId id) {
     JobAttempts job = jobs.get(id);
     if (draining
@@ -603,18 +536,14 @@ public final class Scheduler {
         && !job.hasWorker()
         && !job.isOver()
         && !admissions.containsKey(id)) {
-      if (!job.spec.isLive()) {
-        giveBack(job);
-        await(job);
-      } else {
-        later.add(() -> cancel(id, "The peer of this job is about to stop."));
-      }
+      giveBack(job);
+      await(job);
     }
   }
 
   private void loseOwnership() {
     owned = false;
-    suspendAll(Scheduler::needsStore);
+    suspendAll(_ -> true);
   }
 
   private void suspendAll(Predicate<JobSpec> isAffected) {

@@ -172,7 +172,7 @@ public sealed interface SchedulerEffect {
   record Publish(Outcome outcome) implements ToNetwork {}
 
   /** A submission is not accepted; nothing of it is written. */
-  record Rejected(JobId job, Rejection reason, Duration retryAfter) implements SchedulerEffect {}
+  record Rejected(JobId job, Rejection reason) implements SchedulerEffect {}
 
   /** An entry was left out of a history, because too many writes wait. */
   record EntryDropped(JobEvent event) implements SchedulerEffect {}
@@ -195,8 +195,6 @@ public sealed interface SchedulerEffect {
     /** The peer is about to stop. */
     STOPPING,
     /** Too many writes wait, or the store does not accept any. */
-    STORE_UNAVAILABLE,
-    /** Too many live jobs wait in the memory of this requester. */
-    QUEUE_FULL
+    STORE_UNAVAILABLE
   }
 }

@@ -173,8 +173,8 @@ public sealed interface SchedulerEvent {
   record DeadlineReached() implements SchedulerEvent {}
 
   /**
-   * An event from the network about one attempt. Once the attempt is over, only a late result or
-   * first output still has an effect.
+   * An event from the network about one attempt. Once the attempt is over, only a late result still
+   * has an effect.
    */
   sealed interface AttemptEvent extends SchedulerEvent {
     AttemptId attempt();
@@ -192,9 +192,6 @@ public sealed interface SchedulerEvent {
     /** The worker is alive, which renews its lease. */
     record HeartbeatReceived(AttemptId attempt, @Nullable Progress progress)
         implements AttemptEvent {}
-
-    /** The first output of a live job is about to leave for the client. */
-    record OutputBegun(AttemptId attempt) implements AttemptEvent {}
 
     /**
      * The worker delivered a result; its receipt matches the content and the worker's key.

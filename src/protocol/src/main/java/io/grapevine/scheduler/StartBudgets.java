@@ -31,9 +31,8 @@ final class StartBudgets {
     seenAt = now;
   }
 
-  /** A live job is exempt, because its awards are not stored. It was checked at its submission. */
   StartBudget of(JobSpec job) {
-    return job.isLive() ? StartBudget.ALL : byType.getOrDefault(job.type(), StartBudget.ALL);
+    return byType.getOrDefault(job.type(), StartBudget.ALL);
   }
 
   boolean hasRateLimit(WorkType type) {

@@ -5,17 +5,15 @@ import io.grapevine.job.AwardToken;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.RunTimes;
 import io.grapevine.job.message.Sample;
-import io.grapevine.job.selection.Requirement;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Iterator;
-import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The known workers for one kind of job. */
@@ -23,12 +21,7 @@ final class WorkerRegistry {
   /** The maximum number of known workers. Beyond it, the one that was added first is evicted. */
   static final int MAX_WORKERS = 1_024;
 
-  private static final int MAX_SERVED = 1_000;
-
   private final Map<PeerId, KnownWorker> workers = new BoundedMap<>(MAX_WORKERS);
-
-  /** The worker that had the latest job with these soft requirements, such as a conversation. */
-  private final BoundedMap<List<Requirement>, PeerId> served = new BoundedMap<>(MAX_SERVED);
 
   /** The run times as they would have been at a worker of usual speed. */
   private final RunTimes runTimes = new RunTimes();
@@ -54,6 +47,11 @@ final class WorkerRegistry {
 
   Collection<KnownWorker> workers() {
     return workers.values();
+  }
+
+  /** The workers that have been heard lately, and that the job's options allow. */
+  Stream<KnownWorker> present(JobSpec job, Instant now) {
+    return workers().stream().filter(it -> it.isPresent(now) && job.options().accepts(it.id()));
   }
 
   Throttle throttle() {
@@ -146,20 +144,14 @@ final class WorkerRegistry {
   }
 
   /** An attempt is over, or has left this scheduler. */
-  void ended(JobSpec job, Attempt attempt, Instant now) {
+  void ended(Attempt attempt, Instant now) {
     KnownWorker worker = worker(attempt.worker);
     Stopwatch stopwatch = worker.ended(attempt.token, attempt.slot, attempt.slotFor, now);
-    if (attempt.end != null && attempt.end.hasResult()) {
-      // Work that fails often ends early, and a live job's client may read slowly, so their times
-      // say nothing of the worker.
-      Stopwatch measured = attempt.end == AttemptEnd.SUCCEEDED && !job.isLive() ? stopwatch : null;
-      worker.succeeded(measured);
-      if (measured != null) {
-        learn(worker, measured, now);
-      }
-      List<Requirement> soft = job.options().requirements().soft();
-      if (!soft.isEmpty()) {
-        served.putLast(soft, worker.id());
+    // Work that fails often ends early, so its time says nothing of the worker.
+    if (attempt.end == AttemptEnd.SUCCEEDED) {
+      worker.succeeded(stopwatch);
+      if (stopwatch != null) {
+        learn(worker, stopwatch, now);
       }
     }
     if (stopwatch != null) {
@@ -176,10 +168,5 @@ final class WorkerRegistry {
         other.passedOver(stopwatch.seconds(now) / atOnce, worker, runTimes.expected());
       }
     }
-  }
-
-  /** Whether this worker had the latest job with these soft requirements, and has them cached. */
-  boolean hasServed(List<Requirement> soft, KnownWorker worker) {
-    return Objects.equals(served.get(soft), worker.id());
   }
 }

@@ -658,9 +658,7 @@ final class Bidder {
 
   private @Nullable Duration runTime(Demand demand) {
     RunTimes known = runTimes.get(demand.purpose.kind());
-    return demand.readiness.runTime() != null || known == null
-        ? demand.readiness.runTime()
-        : Duration.ofMillis(Math.round(known.expected() * 1e3));
+    return known == null ? null : Duration.ofMillis(Math.round(known.expected() * 1e3));
   }
 
   // Time

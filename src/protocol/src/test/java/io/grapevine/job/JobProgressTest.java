@@ -18,7 +18,7 @@ class JobProgressTest {
   private Job job = Job.submitted(new JobEvent.Submitted(SPEC.id(), START, SPEC, peer(100)));
 
   @Test
-  void progressOfTheJobIsThatOfTheLatestLiveAttempt() {
+  void progressOfTheJobIsThatOfTheLatestOpenAttempt() {
     award(1);
     report(1, HALF);
     assertThat(job.openAttempt().map(Job.Attempt::progress).orElse(null)).isEqualTo(HALF);

@@ -6,7 +6,6 @@ import static io.grapevine.testing.JobSamples.content;
 import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.Delivery;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
@@ -149,19 +148,6 @@ class BacklogTest {
     assertThat(fixture.scheduler.handleAmongOthers(bidOf(2), fixture.now)).isEmpty();
     fixture.handle(bidOf(3));
     assertThat(claims()).containsExactly(3);
-  }
-
-  @Test
-  void liveJobStartsBesideAClaimThatHangs() {
-    fixture.claimTime = Duration.ofHours(1);
-    fixture.worker(1, 1, SHORT);
-    fixture.submit(1, 2);
-    fixture.run(SECOND);
-    var live = JobSamples.OPTIONS.toBuilder().delivery(Delivery.LIVE).build();
-    fixture.submit(new JobSpec(job(3), ECHO, content("x"), live, null, "ada"));
-    fixture.run(SECOND.multipliedBy(6));
-    assertThat(claims()).containsExactly(1);
-    assertThat(started()).containsExactly(3);
   }
 
   @Test

@@ -449,49 +449,6 @@ class JobAttemptsTest {
     assertThat(fixture.wantsSlot()).isFalse();
   }
 
-  // Live jobs
-
-  @Test
-  void liveJobIsRetriedUntilItsClientSeesOutput() {
-    List<Consumer<JobFixture>> losses =
-        List.of(
-            fixture -> fixture.connectionLost(1),
-            fixture -> fixture.workFailed(1, true),
-            fixture -> fixture.workFailed(1, stopping(), false));
-    for (Consumer<JobFixture> loss : losses) {
-      JobFixture silent = JobFixture.of(3, Delivery.LIVE).award(1).confirmed(1);
-      loss.accept(silent);
-      assertThat(silent.isWaiting()).isTrue();
-
-      JobFixture heard = JobFixture.of(3, Delivery.LIVE).award(1).confirmed(1).outputBegun(1);
-      loss.accept(heard);
-      assertThat(heard.failure().code()).isEqualTo(FailureCode.WORK_FAILED);
-    }
-  }
-
-  @Test
-  void liveJobWithoutOutputFailsWhenAttemptsAreUsedUp() {
-    JobFixture fixture = JobFixture.of(1, Delivery.LIVE).award(1).confirmed(1).connectionLost(1);
-    assertThat(fixture.failure().code()).isEqualTo(FailureCode.ATTEMPTS_EXHAUSTED);
-  }
-
-  /** The client has the output, but the requester has given up the worker meanwhile. */
-  @Test
-  void outputOfAnAttemptThatHasJustEndedEndsTheJob() {
-    JobFixture fixture = JobFixture.of(3, Delivery.LIVE).award(1).confirmed(1).connectionLost(1);
-    assertThat(fixture.award(2).outputBegun(1).lines())
-        .containsExactly(
-            "record AttemptStarted", "ended #2 CANCELLED", "conclude FAILED", "abandon #2");
-    assertThat(fixture.failure().detail()).contains("output is not complete");
-  }
-
-  @Test
-  void resultOfALiveJobIsNotStoredAfterItsOutput() {
-    JobFixture fixture = JobFixture.of(3, Delivery.LIVE).award(1).confirmed(1).outputBegun(1);
-    assertThat(fixture.result(1, 1).lines()).contains("conclude SUCCEEDED", "acknowledge #1");
-    assertThat(fixture.result()).isNull();
-  }
-
   @Test
   void workerThatOnlyDeclinedComesBeforeTheOneThatFailed() {
     JobFixture fixture = JobFixture.dialing().declined(1, DeclineReason.NO_CAPACITY);

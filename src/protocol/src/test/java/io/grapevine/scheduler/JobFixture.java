@@ -67,10 +67,13 @@ final class JobFixture {
     this.history = new ArrayList<>(history);
     this.config = Settings.scheduler(peer(requester));
 
-    Dispatcher dispatcher = dispatcher(config, new JobQueue(config.queue()), effects);
+    JobQueue queue = new JobQueue(config.queue());
+    Dispatcher dispatcher = dispatcher(config, queue, effects);
     this.startBudgets = dispatcher.startBudgets();
     this.registry = dispatcher.registry(Kind.of(spec));
-    this.attempts = JobAttempts.of(spec, START, config, dispatcher, effects, () -> {});
+    this.attempts =
+        new JobAttempts(
+            spec, START, config, dispatcher, new WaitReasons(dispatcher, queue), effects, () -> {});
   }
 
   static Dispatcher dispatcher(SchedulerConfig config, JobQueue queue, Effects effects) {
@@ -179,10 +182,6 @@ final class JobFixture {
 
   JobFixture progress(int attempt, int percent) {
     return send(new AttemptEvent.HeartbeatReceived(attempt(attempt), new Progress(percent, "")));
-  }
-
-  JobFixture outputBegun(int attempt) {
-    return send(new AttemptEvent.OutputBegun(attempt(attempt)));
   }
 
   JobFixture result(int attempt, int worker) {

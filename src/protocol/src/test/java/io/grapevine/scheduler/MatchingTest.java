@@ -145,17 +145,6 @@ class MatchingTest {
   }
 
   @Test
-  void workerThatHasServedAConversationIsPreferredForIt() {
-    soft = List.of(new Requirement("conversation", Comparison.EQUALS, "7"));
-    worker(1, 1, Duration.ofSeconds(1));
-    worker(2, 1, Duration.ofSeconds(1));
-    for (int worker : List.of(1, 2)) {
-      run(worker);
-      assertThat(choose(9)).contains(worker);
-    }
-  }
-
-  @Test
   void preferredWorkerWinsAlthoughItIsSlower() {
     worker(1, 1, Duration.ofSeconds(1));
     worker(2, 1, Duration.ofSeconds(20));
@@ -250,16 +239,6 @@ class MatchingTest {
     worker(3, 1, null);
     award(3);
     assertThat(choose(99)).contains(2);
-  }
-
-  @Test
-  void conversationDoesNotWaitForItsWorkerWhileAnotherIsFree() {
-    soft = List.of(new Requirement("conversation", Comparison.EQUALS, "7"));
-    worker(1, 1, Duration.ofSeconds(1));
-    worker(2, 1, Duration.ofSeconds(1));
-    run(1);
-    award(1);
-    assertThat(choose(1)).contains(2);
   }
 
   @Test
@@ -368,7 +347,7 @@ class MatchingTest {
     now = now.plusSeconds(1);
     attempt.end = AttemptEnd.SUCCEEDED;
     attempt.slotFor = Duration.ofSeconds(3);
-    registry.ended(new Waiting().spec(), attempt, now);
+    registry.ended(attempt, now);
   }
 
   private void worker(int number, int slots, @Nullable Duration runTime) {

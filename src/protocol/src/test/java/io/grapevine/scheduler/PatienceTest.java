@@ -63,14 +63,6 @@ class PatienceTest {
   }
 
   @Test
-  void liveJobGivesItsWorkerUpAfterOneLease() {
-    JobFixture job = work(running(options().delivery(Delivery.LIVE)), WORK);
-
-    assertThat(patienceLeft(job)).isEqualTo(job.config.lease());
-    assertThat(job.lines()).startsWith("ended #1 HEARTBEATS_MISSED");
-  }
-
-  @Test
   void longJobSurvivesManySeparateDrops() {
     JobFixture job = running(options());
     for (int drop = 0; drop < 3 * ReconnectPolicy.MAX_IN_A_ROW; drop++) {

@@ -16,26 +16,18 @@ class RewardTest {
 
   @Test
   void successEarnsTheRewardOfItsQueue() {
-    assertThat(running(Delivery.AT_LEAST_ONCE).result(1, 1).outcome().reward()).isEqualTo(REWARD);
+    assertThat(running().result(1, 1).outcome().reward()).isEqualTo(REWARD);
     assertThat(JobFixture.running().result(1, 1).outcome().reward()).isZero();
   }
 
   @Test
   void failedOrCancelledJobEarnsNothing() {
-    assertThat(running(Delivery.AT_LEAST_ONCE).workFailed(1, false).outcome().reward()).isZero();
-    assertThat(running(Delivery.AT_LEAST_ONCE).cancel().outcome().reward()).isZero();
+    assertThat(running().workFailed(1, false).outcome().reward()).isZero();
+    assertThat(running().cancel().outcome().reward()).isZero();
   }
 
-  @Test
-  void liveJobEarnsNothing() {
-    assertThat(running(Delivery.LIVE).result(1, 1).outcome().reward()).isZero();
-  }
-
-  private static JobFixture running(Delivery delivery) {
-    return running(JobSamples.spec(1, 1, delivery));
-  }
-
-  private static JobFixture running(JobSpec spec) {
+  private static JobFixture running() {
+    JobSpec spec = JobSamples.spec(1, 1, Delivery.AT_LEAST_ONCE);
     JobFixture job = JobFixture.of(spec);
     job.startBudgets.seen(
         Map.of(

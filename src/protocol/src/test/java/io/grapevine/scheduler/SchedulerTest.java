@@ -297,15 +297,14 @@ class SchedulerTest {
   }
 
   @Test
-  void requesterWithoutALeaseAcceptsOnlyLiveJobs() {
+  void requesterWithoutALeaseRejectsJobs() {
     fixture.worker(1, 2, SECOND);
     fixture.handle(new SchedulerEvent.OwnershipLost());
     fixture.submit(1);
-    fixture.submit(spec(2, 3, Delivery.LIVE));
     fixture.run(MOMENT);
     assertThat(only(fixture.effects, SchedulerEffect.Rejected.class).reason())
         .isEqualTo(Rejection.STORE_UNAVAILABLE);
-    assertThat(fixture.awards).containsExactly("2 at 1");
+    assertThat(fixture.awards).isEmpty();
   }
 
   @Test
@@ -333,16 +332,13 @@ class SchedulerTest {
   }
 
   @Test
-  void fullQueueRejectsOnlyLiveJobs() {
+  void jobsBeyondTheLimitOfMemoryAreStored() {
     SchedulerFixture small =
         new SchedulerFixture(
             Settings.scheduler(SchedulerFixture.SELF, new JobQueueLimits(2, 10_000, 1, 10_000)));
-    small.submit(spec(1, 3, Delivery.LIVE));
-    small.submit(spec(2, 3, Delivery.LIVE));
-    small.submit(3);
-    assertThat(only(small.effects, SchedulerEffect.Rejected.class).reason())
-        .isEqualTo(Rejection.QUEUE_FULL);
-    assertThat(small.store).containsOnlyKeys(job(1), job(3));
+    small.submit(1, 2, 3);
+    assertThat(small.effects).noneMatch(SchedulerEffect.Rejected.class::isInstance);
+    assertThat(small.store).containsOnlyKeys(job(1), job(2), job(3));
   }
 
   // Time

@@ -15,7 +15,6 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.data.KeyedDigest;
 import io.grapevine.job.message.Announcement;
-import io.grapevine.job.message.Subtype;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Load;
 import io.grapevine.job.selection.OfferAnswer;
@@ -119,7 +118,6 @@ public final class JobSamples {
       SortedSet<WorkType> workTypes,
       @Nullable Load load,
       String version,
-      List<Subtype> subtypes,
       Attributes attributes) {
     return new Announcement(
         peer,
@@ -127,7 +125,6 @@ public final class JobSamples {
         workTypes,
         load,
         version,
-        subtypes,
         attributes,
         Announcement.MIN_INTERVAL,
         Duration.ZERO,

@@ -123,10 +123,8 @@ class WorkerBiddingTest {
   @Test
   void readinessOfTheHandlerIsInTheBid() {
     List<Requirement> large = List.of(new Requirement("model", Comparison.CONTAINS, "large"));
-    Readiness slow =
-        new Readiness(Duration.ofMinutes(1), Attributes.of(Map.of("model", "tiny, large")));
-    WorkerFixture fixture = WorkerFixture.withSlots(1).offer(large, slow);
-    assertThat(fixture.bid().runTime()).isEqualTo(Duration.ofMinutes(1));
+    Readiness ready = new Readiness(Attributes.of(Map.of("model", "tiny, large")));
+    WorkerFixture fixture = WorkerFixture.withSlots(1).offer(large, ready);
     assertThat(fixture.bid().attributes().find("model")).contains("tiny, large");
     assertThat(fixture.offer(large, Readiness.READY).lines()).containsExactly("refuse UNSUITABLE");
   }

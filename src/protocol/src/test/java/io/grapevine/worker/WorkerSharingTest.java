@@ -92,7 +92,7 @@ class WorkerSharingTest {
     WorkerFixture fixture = WorkerFixture.withSlots(1);
     fixture.offer(OTHER, MANY).start(OTHER, 1, ECHO, MANY);
     fixture.offer(1);
-    Readiness ready = new Readiness(null, Attributes.of(Map.of("model", "tiny")));
+    Readiness ready = new Readiness(Attributes.of(Map.of("model", "tiny")));
     fixture.offer(List.of(new Requirement("model", Comparison.EQUALS, "tiny")), ready);
     fixture.after(AWARD_TIME).completed(OTHER, 1).start(2).after(AWARD_TIME);
     assertThat(fixture.completed(2).lines()).containsExactly("result #2", "bid 1 for another");
@@ -146,7 +146,7 @@ class WorkerSharingTest {
     List<Requirement> model = List.of(new Requirement("model", Comparison.EQUALS, "m" + kind));
     fixture.offer(
         new Offer(kind, ECHO, peer(REQUESTER), jobs, priority, Sample.ALL, model, Set.of()),
-        new Readiness(null, Attributes.of(Map.of("model", "m" + kind))));
+        new Readiness(Attributes.of(Map.of("model", "m" + kind))));
   }
 
   /** Completes a job of a kind, and returns the kind that gets its slot. */
@@ -165,7 +165,7 @@ class WorkerSharingTest {
   }
 
   private static List<String> offerOfModel(WorkerFixture fixture, Comparison is, String model) {
-    Readiness oneAtATime = new Readiness(null, Attributes.of(Map.of("model", model))).withSlots(1);
+    Readiness oneAtATime = new Readiness(Attributes.of(Map.of("model", model))).withSlots(1);
     return fixture.offer(List.of(new Requirement("model", is, model)), oneAtATime).lines();
   }
 

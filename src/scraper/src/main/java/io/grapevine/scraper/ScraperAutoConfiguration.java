@@ -1,13 +1,34 @@
 package io.grapevine.scraper;
 
+import io.grapevine.scraper.worker.WebScrapeHandler;
 import io.grapevine.scraper.worker.WebScrapeProperties;
+import io.grapevine.starter.Peer;
 import io.grapevine.starter.PeerAutoConfiguration;
+import io.grapevine.starter.settings.LocalMachine;
+import io.grapevine.work.http.NameResolver;
+import java.security.NoSuchAlgorithmException;
+import javax.net.ssl.SSLContext;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Bean;
 
-/** Plugs the feature into a peer. Its settings are checked also while it is off. */
+/** Adds the work type {@code web-scrape} to a peer. */
 @AutoConfiguration(after = PeerAutoConfiguration.class)
+@ConditionalOnBean(Peer.class)
 @EnableConfigurationProperties({ScraperProperties.class, WebScrapeProperties.class})
-@Import(ScraperConfiguration.class)
-public class ScraperAutoConfiguration {}
+public class ScraperAutoConfiguration {
+  /** The peer needs its handlers, so the handler asks for its peer only when it runs. */
+  @Bean
+  WebScrapeHandler grapevineWebScrapeHandler(
+      ScraperProperties scraper, WebScrapeProperties properties, ObjectProvider<Peer> peer)
+      throws NoSuchAlgorithmException {
+    return new WebScrapeHandler(
+        properties.toConfig(),
+        NameResolver.system(),
+        SSLContext.getDefault(),
+        () -> LocalMachine.addresses(peer.getObject().addresses()),
+        scraper.enabled());
+  }
+}

@@ -2,7 +2,6 @@ package io.grapevine.rest;
 
 import static java.util.Objects.requireNonNull;
 
-import io.grapevine.coordination.machine.Spool;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.util.List;
@@ -10,8 +9,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.core.MethodParameter;
 import org.springframework.web.bind.support.WebDataBinderFactory;
 import org.springframework.web.context.request.NativeWebRequest;
-import org.springframework.web.context.request.RequestAttributes;
-import org.springframework.web.context.request.RequestContextHolder;
 import org.springframework.web.method.support.HandlerMethodArgumentResolver;
 import org.springframework.web.method.support.ModelAndViewContainer;
 import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
@@ -23,12 +20,6 @@ public record ArgumentResolver<T>(Class<T> type, Reader<T> reader)
   @FunctionalInterface
   public interface Reader<T> {
     T read(HttpServletRequest request) throws IOException;
-  }
-
-  /** Closes the files of an argument when the current request ends, however it ends. */
-  public static void closeAfterRequest(Spool.Scope files) {
-    RequestContextHolder.currentRequestAttributes()
-        .registerDestructionCallback("spooledBody", files::close, RequestAttributes.SCOPE_REQUEST);
   }
 
   @Override

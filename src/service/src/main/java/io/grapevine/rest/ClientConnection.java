@@ -2,11 +2,8 @@ package io.grapevine.rest;
 
 import static java.util.Objects.requireNonNull;
 
-import io.grapevine.rest.problem.ProblemException;
-import io.grapevine.rest.problem.ProblemWriter;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServletRequest;
-import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import org.apache.catalina.connector.Request;
 import org.apache.catalina.connector.Response;
@@ -30,14 +27,6 @@ public final class ClientConnection {
 
   int localPort() {
     return call.getLocalPort();
-  }
-
-  /** Ends a stream that has begun with a problem, or aborts it if its format has no errors. */
-  public void failStream(HttpServletResponse response, ProblemException problem)
-      throws IOException {
-    if (!ProblemWriter.writeInStream(call, response, problem)) {
-      abort();
-    }
   }
 
   /**

@@ -11,11 +11,9 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import org.yaml.snakeyaml.Yaml;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The OpenAPI contract: {@code openapi/grapevine.yaml}, which the build copies beside this class.
@@ -23,14 +21,6 @@ import tools.jackson.databind.node.ObjectNode;
 public final class Contract {
   private static final String TEXT = read();
   private static final JsonNode TREE = JsonMapper.shared().valueToTree(new Yaml().load(TEXT));
-
-  /**
-   * The OpenAPI extension that ties a path to a feature. It must be the first key of the path item.
-   */
-  private static final String FEATURE = "x-feature";
-
-  private static final Pattern FEATURE_PATH =
-      Pattern.compile("(?m)^  /.*:\n    " + FEATURE + ": (\\S+)\n(?:    .*\n|\n)*+");
 
   private Contract() {}
 
@@ -46,21 +36,15 @@ public final class Contract {
    * Returns the contract as YAML, including its comments.
    *
    * @param serverPath at which the client sees this peer
-   * @param features that are on; the paths of all others are left out
    */
-  static String yaml(String serverPath, Set<String> features) {
-    return FEATURE_PATH
-        .matcher(TEXT.replace("- url: /\n", "- url: " + serverPath + "\n"))
-        .replaceAll(path -> features.contains(path.group(1)) ? "$0" : "");
+  static String yaml(String serverPath) {
+    return TEXT.replace("- url: /\n", "- url: " + serverPath + "\n");
   }
 
   /** Like {@link #yaml}, but returns JSON. */
-  static JsonNode json(String serverPath, Set<String> features) {
+  static JsonNode json(String serverPath) {
     JsonNode copy = TREE.deepCopy();
     copy.withObject("/servers/0").put("url", serverPath);
-    copy.withObject("/paths")
-        .removeIf(path -> path.has(FEATURE) && !features.contains(path.get(FEATURE).asString()));
-    copy.path("paths").forEach(path -> ((ObjectNode) path).remove(FEATURE));
     return copy;
   }
 

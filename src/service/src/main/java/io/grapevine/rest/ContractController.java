@@ -2,12 +2,9 @@ package io.grapevine.rest;
 
 import io.grapevine.rest.problem.Links;
 import jakarta.annotation.security.PermitAll;
-import java.util.Set;
-import java.util.stream.Collectors;
 import org.springdoc.core.configuration.SpringDocConfiguration;
 import org.springdoc.core.properties.SpringDocConfigProperties;
 import org.springdoc.core.providers.ObjectMapperProvider;
-import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -20,11 +17,6 @@ import tools.jackson.databind.json.JsonMapper;
 /** Serves the contract to Swagger UI and to generators of clients. */
 @RestController
 final class ContractController {
-  private final Set<String> features;
-
-  ContractController(ObjectProvider<Feature> features) {
-    this.features = features.stream().map(Feature::name).collect(Collectors.toSet());
-  }
 
   /**
    * Serves the contract as JSON, which Swagger UI reads. Examples that point at localhost:8080 get
@@ -33,7 +25,7 @@ final class ContractController {
   @GetMapping(path = "/v3/api-docs", produces = MediaType.APPLICATION_JSON_VALUE)
   @PermitAll
   JsonNode json(ClientConnection connection) {
-    String contract = Contract.json(Links.to(""), features).toString();
+    String contract = Contract.json(Links.to("")).toString();
     return JsonMapper.shared()
         .readTree(
             contract.replace("//localhost:8080/", "//localhost:" + connection.localPort() + "/"));
@@ -42,7 +34,7 @@ final class ContractController {
   @GetMapping(path = "/v3/api-docs.yaml", produces = "application/vnd.oai.openapi")
   @PermitAll
   String yaml() {
-    return Contract.yaml(Links.to(""), features);
+    return Contract.yaml(Links.to(""));
   }
 
   /** The beans that springdoc needs to serve Swagger UI while its generator is off. */

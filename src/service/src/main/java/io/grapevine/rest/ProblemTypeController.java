@@ -1,7 +1,7 @@
 package io.grapevine.rest;
 
+import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Requires;
-import io.grapevine.rest.access.Right;
 import io.grapevine.rest.problem.Links;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
@@ -19,13 +19,13 @@ import org.springframework.web.bind.annotation.RestController;
 final class ProblemTypeController {
 
   @GetMapping
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   Kinds list() {
     return new Kinds(Arrays.stream(ProblemType.values()).map(Kind::of).toList());
   }
 
   @GetMapping("/{name}")
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   Kind find(@PathVariable("name") String name) {
     return ProblemType.ofSlug(name)
         .map(Kind::of)

@@ -13,9 +13,8 @@ import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.network.membership.Membership;
-import io.grapevine.rest.Feature;
 import io.grapevine.rest.access.Access;
-import io.grapevine.rest.access.AdminKeyLogin;
+import io.grapevine.rest.access.DashboardMode;
 import io.grapevine.rest.access.LoginStore;
 import io.grapevine.service.doctor.DoctorConfiguration;
 import io.grapevine.service.settings.HttpProperties;
@@ -157,12 +156,7 @@ public final class DashboardService {
   }
 
   @Bean
-  Feature dashboardFeature() {
-    return new Feature("dashboard", DashboardService.class);
-  }
-
-  @Bean
-  AdminKeyLogin adminKeyLogin() {
-    return new AdminKeyLogin();
+  DashboardMode dashboardMode() {
+    return new DashboardMode();
   }
 }

@@ -13,7 +13,7 @@ import sun.misc.Signal;
  * on loopback.
  *
  * <p>Only the HTTP API is found by scanning. The peer is an auto-configuration, as it is in any
- * other application that has the starter. So is each feature that is on the class path.
+ * other application that has the starter. So are the built-in work types on the class path.
  */
 @SpringBootApplication(scanBasePackages = "io.grapevine.rest")
 @Import(ServiceConfiguration.class)

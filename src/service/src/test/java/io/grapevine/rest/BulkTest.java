@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -38,8 +37,7 @@ class BulkTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final String ECHO = "{'type':'echo','payload':1}";
   private static final String LATER = "{'type':'echo','payload':1,'delay':'2h'}";
-  private static final ContractSchemas SCHEMAS =
-      new ContractSchemas(Contract.json("/", Set.of()).toString());
+  private static final ContractSchemas SCHEMAS = new ContractSchemas(Contract.json("/").toString());
   private static final HttpClient HTTP = HttpClient.newHttpClient();
 
   private static ConfigurableApplicationContext peer;

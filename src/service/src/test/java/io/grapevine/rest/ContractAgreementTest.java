@@ -9,14 +9,13 @@ import io.grapevine.coordination.Queues;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;
+import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.AccessRules;
 import io.grapevine.rest.access.Forwardable;
-import io.grapevine.rest.access.Right;
 import io.grapevine.rest.binding.RawJson;
 import io.grapevine.rest.model.JobSubmission;
 import io.grapevine.rest.model.RequirementsView;
 import io.grapevine.rest.model.SubmissionView;
-import io.grapevine.rest.problem.CompatibleApi;
 import jakarta.validation.Valid;
 import java.lang.reflect.Parameter;
 import java.lang.reflect.RecordComponent;
@@ -33,7 +32,6 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.core.ResolvableType;
 import org.springframework.http.ResponseEntity;
@@ -47,7 +45,7 @@ import org.springframework.web.servlet.mvc.method.annotation.RequestMappingHandl
 import tools.jackson.databind.JsonNode;
 
 /** Holds the controllers and their records against the contract, in both directions. */
-public class ContractAgreementTest extends RestTest {
+class ContractAgreementTest extends RestTest {
   /** Query parameters that calls read from the request, so that their signatures lack them. */
   private static final Map<String, String> READ_BY_HAND =
       Map.of(
@@ -62,9 +60,7 @@ public class ContractAgreementTest extends RestTest {
           "cancelJobs",
           "label status submitter concurrencyKey error",
           "followJobs",
-          "label status",
-          "submitCrawl",
-          "depth maxPages scope sitemap");
+          "label status");
 
   /** These calls have all members of a job in their query, except for those named here. */
   private static final Map<String, String> LEFT_OUT_OF_QUERY =
@@ -72,9 +68,7 @@ public class ContractAgreementTest extends RestTest {
           "submitBatch",
           "payload|payloadFrom|uniqueKey",
           "submitRawJob",
-          "type|payload|payloadFrom",
-          "submitCrawl",
-          "type|payload|payloadFrom|uniqueKey|delivery|policy");
+          "type|payload|payloadFrom");
 
   private static final Map<Class<?>, String> JSON_TYPES =
       Map.of(
@@ -102,10 +96,8 @@ public class ContractAgreementTest extends RestTest {
 
   @Autowired AccessRules rules;
   @Autowired List<ArgumentResolver<?>> resolvers;
-  @Autowired ObjectProvider<CompatibleApi> otherApis;
   private JsonNode contract = JSON.nullNode();
 
-  /** The served contract has the paths of the features that a subclass has added. */
   @BeforeEach
   void readContract() throws Exception {
     contract = json(get("/v3/api-docs"));
@@ -165,7 +157,8 @@ public class ContractAgreementTest extends RestTest {
   @Test
   void rightsAreThoseOfTheContract() {
     for (Route route : routes()) {
-      Right needed = rules.neededFor(new MockHttpServletRequest(route.method(), route.path()));
+      AccessLevel needed =
+          rules.neededFor(new MockHttpServletRequest(route.method(), route.path()));
       softly
           .assertThat(texts(route.operation().at("/security/0/key")))
           .as(route.name())
@@ -290,7 +283,7 @@ public class ContractAgreementTest extends RestTest {
         : oneOrMany.valueStream().map(JsonNode::asString).toList();
   }
 
-  /** The routes of the own API, without those of its documentation. */
+  /** The routes of the API, without those of its documentation. */
   private List<Route> routes() {
     List<Route> routes = new ArrayList<>();
     requestMappingHandlerMapping
@@ -299,7 +292,6 @@ public class ContractAgreementTest extends RestTest {
             (mapping, handler) -> {
               for (RequestMethod method : mapping.getMethodsCondition().getMethods()) {
                 mapping.getPatternValues().stream()
-                    .filter(path -> otherApis.stream().noneMatch(api -> api.owns(path)))
                     .filter(path -> !path.matches("/(v3/api-docs|swagger-ui|page/).*"))
                     .forEach(path -> routes.add(new Route(method.name(), path, handler, contract)));
               }

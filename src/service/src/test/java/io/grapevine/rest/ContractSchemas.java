@@ -6,7 +6,6 @@ import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SpecificationVersion;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /** The schemas of the contract as a strict client reads them: formats are asserted too. */
 public final class ContractSchemas {
@@ -43,6 +42,6 @@ public final class ContractSchemas {
 
   /** The schemas of the contract as it is built in. */
   public static ContractSchemas ofContract() {
-    return new ContractSchemas(Contract.json("/", Set.of()).toString());
+    return new ContractSchemas(Contract.json("/").toString());
   }
 }

@@ -93,8 +93,7 @@ class ForeignRequestsTest extends RestTest {
   }
 
   @ParameterizedTest
-  @ValueSource(
-      strings = {"/api%2Fv1/jobs", "/api/v1%2fjobs", "/v1/models/..%2F..%2Fapi/v1/jobs", "/..%2Fx"})
+  @ValueSource(strings = {"/api%2Fv1/jobs", "/api/v1%2fjobs", "/page/..%2Fapi/v1/jobs", "/..%2Fx"})
   void encodedSlashLeadsToNoOtherPath(String path) throws Exception {
     assertThat(rawAnswer("GET " + path, "Host: localhost")).startsWith("HTTP/1.1 400");
   }

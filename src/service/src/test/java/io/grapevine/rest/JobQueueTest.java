@@ -56,7 +56,7 @@ class JobQueueTest {
   private static final String ADMIN = "admin-0123456789abcdef";
   private static final String FAILS = "{'failure':'permanent'}";
   private static final String YEARLY = "{'cron':'0 3 1 1 *','job':{'type':'echo','payload':1}}";
-  private static final JsonNode CONTRACT = Contract.json("/", Set.of());
+  private static final JsonNode CONTRACT = Contract.json("/");
   private static final ContractSchemas SCHEMAS = new ContractSchemas(CONTRACT.toString());
   private static final HttpClient HTTP = HttpClient.newHttpClient();
 
@@ -401,30 +401,30 @@ class JobQueueTest {
       quoteCharacter = '"',
       textBlock =
           """
-          jobs      | 'runAt':'tomorrow'                               | /runAt
-          jobs      | 'runAt':'9999-01-01T00:00:00Z'                   | /runAt
-          jobs      | 'delay':'-1s'                                    | /delay
-          jobs      | 'delay':'9999d'                                  | /delay
-          jobs      | 'delay':'1s','runAt':'2020-01-01T00:00:00Z'      | /delay
-          jobs      | 'backoff':'30s'                                  | /backoff
-          jobs      | 'backoff':{}                                     | /backoff/initial
-          jobs      | 'backoff':{'initial':'0s'}                       | /backoff/initial
-          jobs      | 'backoff':{'initial':'2h','max':'1h'}            | /backoff/max
-          jobs      | 'backoff':{'initial':'999d'}                     | /backoff
-          jobs      | 'maxAttempts':26                                 | /maxAttempts
-          jobs      | 'concurrencyKey':''                              | /concurrencyKey
-          jobs      | 'concurrencyLimit':2                             | /concurrencyLimit
-          jobs      | 'concurrencyKey':'a','concurrencyLimit':0        | /concurrencyLimit
-          jobs      | 'after':['yesterday']                            | /after/0
-          jobs      | 'after':[null]                                   | /after/0
-          jobs      | 'after':['00000000-0000-7000-8000-000000000007'] | /after
-          jobs      | 'afterAny':['yesterday']                         | /afterAny/0
-          jobs      | 'uniqueKey':''                                   | /uniqueKey
-          jobs      | 'labels':{'schedule':'forged'}                   | /labels/schedule
-          jobs/live | 'delay':'1s'                                     | /delay
+          'runAt':'tomorrow'                               | /runAt
+          'runAt':'9999-01-01T00:00:00Z'                   | /runAt
+          'delay':'-1s'                                    | /delay
+          'delay':'9999d'                                  | /delay
+          'delay':'1s','runAt':'2020-01-01T00:00:00Z'      | /delay
+          'backoff':'30s'                                  | /backoff
+          'backoff':{}                                     | /backoff/initial
+          'backoff':{'initial':'0s'}                       | /backoff/initial
+          'backoff':{'initial':'2h','max':'1h'}            | /backoff/max
+          'backoff':{'initial':'999d'}                     | /backoff
+          'maxAttempts':26                                 | /maxAttempts
+          'concurrencyKey':''                              | /concurrencyKey
+          'concurrencyLimit':2                             | /concurrencyLimit
+          'concurrencyKey':'a','concurrencyLimit':0        | /concurrencyLimit
+          'after':['yesterday']                            | /after/0
+          'after':[null]                                   | /after/0
+          'after':['00000000-0000-7000-8000-000000000007'] | /after
+          'afterAny':['yesterday']                         | /afterAny/0
+          'uniqueKey':''                                   | /uniqueKey
+          'labels':{'schedule':'forged'}                   | /labels/schedule
           """)
-  void wrongOptionIsNamed(String path, String options, String pointer) {
-    JsonNode problem = call(ADA, "POST", path, "{'type':'echo','payload':1," + options + "}", 400);
+  void wrongOptionIsNamed(String options, String pointer) {
+    JsonNode problem =
+        call(ADA, "POST", "jobs", "{'type':'echo','payload':1," + options + "}", 400);
 
     assertThat(problem.findValuesAsString("pointer")).containsExactly(pointer);
   }
@@ -572,7 +572,6 @@ class JobQueueTest {
     call(ADMIN, "PUT", path, "{'paused':true}", 200);
     String job = "{'type':'steered','payload':1}";
     awaitReason(text(call(ADA, "POST", "jobs", job, 202), "/id"), "is paused");
-    call(ADA, "POST", "jobs/live", job, 503);
 
     JsonNode both = call(ADMIN, "PUT", path, "{'rateLimit':{'jobs':5,'per':'1m'}}", 200);
     assertThat(text(both, "/paused")).isEqualTo("true");

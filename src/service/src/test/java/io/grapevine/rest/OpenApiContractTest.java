@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.Job;
 import io.grapevine.rest.problem.ProblemType;
-import io.grapevine.testing.Features;
 import io.grapevine.testing.JobStories;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
@@ -30,15 +29,14 @@ class OpenApiContractTest extends RestTest {
   void committedContractEqualsTheServedOne() throws Exception {
     HttpResponse<String> response = get("/v3/api-docs.yaml");
     assertThat(response.statusCode()).isEqualTo(200);
-    assertThat(response.body()).isEqualTo(Contract.yaml("/", Set.of()));
-    assertThat(Contract.yaml("/", Features.ALL)).isEqualTo(Files.readString(COMMITTED, UTF_8));
+    assertThat(response.body()).isEqualTo(Files.readString(COMMITTED, UTF_8));
   }
 
   @Test
-  void yamlAndJsonLeaveOutTheSamePaths() {
-    JsonNode yaml = JSON.valueToTree(new Yaml().load(Contract.yaml("/", Set.of())));
+  void yamlAndJsonHaveTheSameContent() {
+    JsonNode yaml = JSON.valueToTree(new Yaml().load(Contract.yaml("/")));
 
-    assertThat(yaml).isEqualTo(Contract.json("/", Set.of()));
+    assertThat(yaml).isEqualTo(Contract.json("/"));
   }
 
   @Test
@@ -78,7 +76,6 @@ class OpenApiContractTest extends RestTest {
     assertThat(named)
         .containsExactlyInAnyOrderElementsOf(
             Stream.of(ProblemType.values())
-                .filter(type -> type != ProblemType.MODEL_NOT_FOUND) // Only in the other APIs.
                 .filter(type -> type != ProblemType.METHOD_NOT_ALLOWED) // Belongs to no call.
                 .map(type -> type.status() + " " + type.slug())
                 .toList());
@@ -147,7 +144,7 @@ class OpenApiContractTest extends RestTest {
                 .propertyStream()
                 .filter(schema -> schema.getValue().findValue("enum") != null)
                 .map(Map.Entry::getKey))
-        .containsExactlyInAnyOrder("JobSubmission", "CrawlSubmission", "Requirement");
+        .containsExactlyInAnyOrder("JobSubmission", "Requirement");
   }
 
   /** Generators take members with a default for required. */
@@ -195,7 +192,7 @@ class OpenApiContractTest extends RestTest {
   }
 
   private JsonNode contract() throws Exception {
-    return Contract.json("/", Features.ALL);
+    return Contract.json("/");
   }
 
   private void assertValid(String schema, String json) {

@@ -64,15 +64,12 @@ class PageTest extends RestTest {
   }
 
   @Test
-  void modulesOfFeaturesAreResources() throws IOException {
-    assertThat(Sources.matching("[^/]+/src/main/.*/static/.*"))
-        .isNotEmpty()
-        .allSatisfy(file -> assertThat(file.toUri().getPath()).contains("/src/main/resources/"));
+  void pageOfTheServiceIsNoDashboard() throws Exception {
+    assertThat(get("/page/dashboard.json").body()).isEqualTo("false");
   }
 
   @Test
   void filesNameNoOtherHostAndNoPathFromTheRoot() throws IOException {
-    // The web UI modules of the features are in their own Maven modules.
     for (Path file : Sources.matching("[^/]+/src/main/.*/static/.*")) {
       assertThat(Files.readString(file).replace("xmlns=\"http://www.w3.org/2000/svg\"", ""))
           .as(file.toString())

@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.BeforeEach;
@@ -35,7 +34,7 @@ import tools.jackson.databind.JsonNode;
       "springdoc.paths-to-match=/api/v1/**,/problems/**"
     })
 class SpringdocAgreementTest extends RestTest {
-  private static final JsonNode CONTRACT = Contract.json("/", Set.of());
+  private static final JsonNode CONTRACT = Contract.json("/");
   private final SoftAssertions softly = new SoftAssertions();
   private JsonNode generated = JSON.nullNode();
 

@@ -77,8 +77,7 @@ class StrangersTourTest extends RestTest {
 
   static Stream<Call> calls() {
     List<Call> calls = new ArrayList<>();
-    // Each feature holds the rights of its calls against the contract.
-    Contract.json("/", Set.of())
+    Contract.json("/")
         .path("paths")
         .forEachEntry(
             (path, operations) ->

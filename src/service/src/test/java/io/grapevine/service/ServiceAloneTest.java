@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
 
-/** The service without the command line and the features, which this module's tests do not have. */
+/** The service without the modules cli, llm and scraper, which these tests do not have. */
 @Tag("slow")
 class ServiceAloneTest {
   @Test

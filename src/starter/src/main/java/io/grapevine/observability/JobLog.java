@@ -33,9 +33,6 @@ import org.slf4j.spi.LoggingEventBuilder;
  * did not succeed, and each peer that joins. Submissions and successes are too many for that, so
  * they are logged at DEBUG, and {@link #summarise} counts the successes. The facts are key-value
  * pairs too, for structured logs.
- *
- * <p>The payloads and results of live jobs must not be persisted, so their error details, which may
- * quote them, are not logged.
  */
 public final class JobLog implements CoordinationListener {
   private static final Logger LOG = LoggerFactory.getLogger(JobLog.class);
@@ -97,7 +94,7 @@ public final class JobLog implements CoordinationListener {
     JobEvent first = history.getFirst();
     jobs.put(
         first.job(),
-        new LoggedJob(JobEvent.firstDueAt(history).orElse(first.at()), JobKind.of(first), false));
+        new LoggedJob(JobEvent.firstDueAt(history).orElse(first.at()), JobKind.of(first)));
   }
 
   @Override
@@ -106,7 +103,7 @@ public final class JobLog implements CoordinationListener {
   }
 
   private void submitted(JobEvent.Submitted event) {
-    jobs.put(event.job(), new LoggedJob(event.at(), JobKind.of(event), event.spec().isLive()));
+    jobs.put(event.job(), new LoggedJob(event.at(), JobKind.of(event)));
     logSubmission(event);
   }
 
@@ -156,7 +153,7 @@ public final class JobLog implements CoordinationListener {
         worker == null ? "" : " on " + names.label(worker),
         time,
         attempts(outcome.attempts()),
-        reason(outcome.failure(), job.filter(known -> known.isLive).isPresent()),
+        reason(outcome.failure()),
         job.map(LoggedJob::stackTrace).orElse(""));
   }
 
@@ -210,10 +207,8 @@ public final class JobLog implements CoordinationListener {
     return ended.end() == AttemptEnd.CONNECTION_LOST || ended.end() == AttemptEnd.HEARTBEATS_MISSED;
   }
 
-  private static String reason(@Nullable Failure failure, boolean isLive) {
-    return failure == null
-        ? ""
-        : ": " + failure.code() + (isLive ? "" : ", " + printable(failure.detail()));
+  private static String reason(@Nullable Failure failure) {
+    return failure == null ? "" : ": " + failure.code() + ", " + printable(failure.detail());
   }
 
   /**
@@ -247,22 +242,18 @@ public final class JobLog implements CoordinationListener {
   private final class LoggedJob {
     private final Instant submittedAt;
     private final JobKind kind;
-    private final boolean isLive;
     private JobEvent.@Nullable AttemptEnded lastEnd;
     private @Nullable PeerId worker;
 
-    LoggedJob(Instant submittedAt, JobKind kind, boolean isLive) {
+    LoggedJob(Instant submittedAt, JobKind kind) {
       this.submittedAt = submittedAt;
       this.kind = kind;
-      this.isLive = isLive;
     }
 
     /** Each line is indented, so that a worker cannot forge a line of the log. */
     String stackTrace() {
       String trace =
-          isLive || lastEnd == null || lastEnd.verdict() == null
-              ? null
-              : lastEnd.verdict().stackTrace();
+          lastEnd == null || lastEnd.verdict() == null ? null : lastEnd.verdict().stackTrace();
       return trace == null
           ? ""
           : trace
@@ -281,7 +272,7 @@ public final class JobLog implements CoordinationListener {
                 award.job(),
                 worker == null ? "its earlier worker" : names.label(worker),
                 lastEnd.end(),
-                isLive || lastEnd.detail().isEmpty() ? "" : ": " + printable(lastEnd.detail()),
+                lastEnd.detail().isEmpty() ? "" : ": " + printable(lastEnd.detail()),
                 names.label(award.worker()),
                 award.attempt().number());
       }

@@ -94,12 +94,11 @@ public final class JobMeters implements CoordinationListener {
 
   private final Map<JobId, MeteredJob> jobs = new BoundedMap<>(MAX_JOBS);
 
-  private record Waiting(long stored, long inMemory, Duration oldest) {
-    static final Waiting NONE = new Waiting(0, 0, Duration.ZERO);
+  private record Waiting(long stored, Duration oldest) {
+    static final Waiting NONE = new Waiting(0, Duration.ZERO);
 
     Waiting plus(Waiting other) {
-      return new Waiting(
-          stored + other.stored, inMemory + other.inMemory, max(oldest, other.oldest));
+      return new Waiting(stored + other.stored, max(oldest, other.oldest));
     }
   }
 
@@ -143,9 +142,6 @@ public final class JobMeters implements CoordinationListener {
     declareWorkers(type);
     Supplier<Waiting> now = () -> waiting.getOrDefault(type, Waiting.NONE);
     GrapevineMeter.JOBS_WAITING.gauge(registry, () -> now.get().stored(), type, store);
-    // What only this requester knows counts as a store of its own, so one formula sums up
-    // everything.
-    GrapevineMeter.JOBS_WAITING.gauge(registry, () -> now.get().inMemory(), type, self.toString());
     GrapevineMeter.JOBS_WAITING_OLDEST_SECONDS.gauge(
         registry, () -> now.get().oldest().toSeconds(), type, store);
     GrapevineMeter.QUEUE_PAUSED.gauge(
@@ -223,18 +219,14 @@ public final class JobMeters implements CoordinationListener {
   }
 
   @Override
-  public void waitingCounted(
-      Map<WorkType, StoredQueue.Due> stored, Map<WorkType, Long> inMemory, Instant now) {
+  public void waitingCounted(Map<WorkType, StoredQueue.Due> stored, Instant now) {
     Map<String, Waiting> byTag = new HashMap<>();
     stored.forEach(
         (type, due) ->
             byTag.merge(
                 typeTag(type),
-                new Waiting(due.jobs(), 0, max(Duration.ZERO, Duration.between(due.since(), now))),
+                new Waiting(due.jobs(), max(Duration.ZERO, Duration.between(due.since(), now))),
                 Waiting::plus));
-    inMemory.forEach(
-        (type, count) ->
-            byTag.merge(typeTag(type), new Waiting(0, count, Duration.ZERO), Waiting::plus));
     waiting = byTag;
   }
 

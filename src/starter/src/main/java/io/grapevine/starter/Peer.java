@@ -1,7 +1,6 @@
 package io.grapevine.starter;
 
 import io.grapevine.coordination.CallbackAdmission;
-import io.grapevine.coordination.ScheduleGuard;
 import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.coordination.peer.Schedules;
@@ -11,7 +10,6 @@ import io.grapevine.libp2p.host.Swarm;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.NetworkConfig;
-import io.grapevine.network.NetworkObserver;
 import io.grapevine.network.PeerNetwork;
 import io.grapevine.network.WorkTypeDirectory;
 import io.grapevine.network.ledgersync.LedgerSync;
@@ -28,7 +26,6 @@ import org.jspecify.annotations.Nullable;
  * @param coordination answers clients
  * @param schedules make jobs by the clock
  * @param http connects to the HTTP API of other peers
- * @param observer counts what happens on the network, also on the streams of features
  * @param workTypes of this peer and of its workers
  * @param storage has the peer's jobs, queues and schedules
  * @param callbacks notifies clients that their jobs have ended, if this peer is the service
@@ -41,7 +38,6 @@ public record Peer(
     PeerCoordination coordination,
     Schedules schedules,
     PeerHttp http,
-    NetworkObserver observer,
     WorkTypeDirectory workTypes,
     JobStorage storage,
     CallbackAdmission callbacks,
@@ -51,11 +47,11 @@ public record Peer(
     implements AutoCloseable {
 
   /** Begins to make the children of parents. */
-  void startParentWatch(ScheduleGuard rights) {
-    storage.startParentWatch(coordination.childPolicy(rights), limits.spool());
+  void startParentWatch() {
+    storage.startParentWatch(coordination.childPolicy(), limits.spool());
   }
 
-  /** The stored jobs, which leaves out the live ones. */
+  /** The stored jobs. */
   public SqlJobStore store() {
     return storage.jobs();
   }

@@ -161,10 +161,10 @@ public class PeerAutoConfiguration {
     return peer.coordination();
   }
 
-  /** Unlike {@link Peer#store}, this reader also has the live jobs. The peer closes it. */
+  /** The peer closes the store, so Spring must not. */
   @Bean(destroyMethod = "")
   JobReader grapevineJobReader(Peer peer) {
-    return peer.coordination().store();
+    return peer.store();
   }
 
   /** The peer closes the ledger, so Spring must not. */
@@ -184,10 +184,9 @@ public class PeerAutoConfiguration {
       Peer peer, PeerProperties own, PeerFactory factory, ObjectProvider<ScheduleGuard> guard) {
     return () -> {
       if (factory.isRequester()) {
-        ScheduleGuard rights = guard.getIfAvailable(() -> ScheduleGuard.NONE);
-        peer.startParentWatch(rights);
+        peer.startParentWatch();
         if (!own.test()) {
-          peer.schedules().start(rights);
+          peer.schedules().start(guard.getIfAvailable(() -> ScheduleGuard.NONE));
         }
       }
     };

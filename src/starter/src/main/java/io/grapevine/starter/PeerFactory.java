@@ -12,6 +12,7 @@ import io.grapevine.coordination.peer.PeerComponents;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.coordination.peer.Schedules;
 import io.grapevine.job.Version;
+import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.discovery.Discovery;
 import io.grapevine.libp2p.discovery.DiscoveryConfig;
@@ -63,6 +64,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -176,7 +179,7 @@ final class PeerFactory {
     WorkerConfig work =
         worker.toConfig(
             names.own(),
-            roles.contains(Role.WORKER) ? catalog.concurrency() : Collections.emptySortedMap());
+            roles.contains(Role.WORKER) ? offerableTypes() : Collections.emptySortedMap());
     JobStorage storage = openStorage(store, identity.peerId());
     boolean keepsAll = roles.contains(Role.REQUESTER) || jobs.keepAllOutcomes();
     PeerPermissions permissions = permissions(store, identity.peerId(), location);
@@ -232,7 +235,6 @@ final class PeerFactory {
             coordination,
             schedules,
             exchange.http(!network.open()),
-            observers.network(),
             new WorkTypeDirectory(
                 host, enabledTypes(), coordination::workers, permissions, observers.network()),
             storage,
@@ -275,6 +277,15 @@ final class PeerFactory {
     return (isEmbedded && !hasOwnNetwork) || peer.roles().contains(Role.REQUESTER);
   }
 
+  /** The types from which the worker's settings choose, each with its concurrency. */
+  private SortedMap<WorkType, Integer> offerableTypes() {
+    SortedMap<WorkType, Integer> types = new TreeMap<>(catalog.concurrency());
+    if (worker.workTypes().isEmpty()) {
+      types.keySet().removeIf(type -> !catalog.handler(type).orElseThrow().isOfferedByDefault());
+    }
+    return types;
+  }
+
   private List<WorkTypeDescription> enabledTypes() {
     return catalog.all().stream()
         .filter(it -> worker.workTypes().isEmpty() || worker.workTypes().contains(it.type()))
@@ -289,7 +300,6 @@ final class PeerFactory {
       storage.close(); // Its lease would keep the right peers from starting.
       throw foreign;
     }
-    storage.eraseSecrets(catalog);
     return storage;
   }
 

@@ -470,7 +470,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   public JobId retry(JobId id) {
     Job dead = stored(id).orElseThrow(() -> unknown(id));
     try {
-      return new Retries(service(), service().store())
+      return new Retries(service().store())
           .retry(dead, JobOptions.DEFAULTS, request -> accepted(service().submit(request)));
     } catch (Retries.NotRetriedException refused) {
       throw new JobRejectedException(Reason.INVALID, String.valueOf(refused.getMessage()), null);

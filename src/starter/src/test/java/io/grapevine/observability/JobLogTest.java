@@ -6,18 +6,14 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.Submission;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.ListTypes;
@@ -102,7 +98,6 @@ class JobLogTest {
             new TreeSet<>(List.of(new WorkType("http"), new WorkType("echo"))),
             null,
             "1",
-            List.of(),
             Attributes.NONE));
 
     assertThat(texts()).containsExactly("INFO gpu-box is in the network and does echo, http");
@@ -204,32 +199,6 @@ class JobLogTest {
 
     assertThat(texts().getLast())
         .endsWith("a\\u000ab\\u0085c\\u2028d\\u202ee\\u2066f\\u001bg, \u00fc");
-  }
-
-  @Test
-  void errorsOfLiveJobsAreNotLogged() {
-    JobRequest request =
-        new JobRequest(
-            new WorkType("echo"),
-            Content.of(Content.JSON, new byte[] {'1'}),
-            JobOptions.builder().delivery(Delivery.LIVE).build(),
-            "",
-            null);
-    Job job = ((Submission.Accepted) service.submit(request)).job();
-    JobStories.start(service, job);
-    service.happens(
-        new JobEvent.AttemptEnded(
-            job.id(),
-            JobStories.NOW,
-            new AttemptId(job.id(), 1),
-            AttemptEnd.WORK_FAILED,
-            "no answer to 'secret'",
-            null));
-    JobStories.award(service, job, 2);
-    conclude(job, "no answer to 'secret'");
-
-    assertThat(texts()).hasSize(3).noneMatch(line -> line.contains("secret"));
-    assertThat(texts().getLast()).endsWith(": POSSIBLY_STARTED");
   }
 
   private void conclude(Job job, String detail) {

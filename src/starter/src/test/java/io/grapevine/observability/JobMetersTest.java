@@ -240,7 +240,6 @@ class JobMetersTest {
             new TreeSet<>(Set.of(new WorkType("mail"))),
             null,
             "1",
-            List.of(),
             Attributes.NONE);
     assertThat(registry.find("grapevine.workers").gauges()).isEmpty();
 

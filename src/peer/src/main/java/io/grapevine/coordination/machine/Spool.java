@@ -210,7 +210,7 @@ public final class Spool {
 
   /** The owner of files: either the code that has opened it, or a job. */
   public final class Scope implements AutoCloseable {
-    private volatile @Nullable JobId job;
+    private final @Nullable JobId job;
     private volatile boolean hasFiles;
     private final @Nullable Share share;
 
@@ -306,13 +306,6 @@ public final class Spool {
       entries.add(entry);
       scheduleSweep();
       return entry;
-    }
-
-    /**
-     * Transfers ownership of the files to a job, so that closing the scope does not delete them.
-     */
-    public void passTo(JobId owner) {
-      job = owner;
     }
 
     /** Deletes the files, unless a job owns them. */

@@ -44,11 +44,9 @@ public interface CoordinationListener {
    * Reports once a second what waits for a worker.
    *
    * @param stored the due jobs of all requesters on this store
-   * @param inMemory the live jobs, which only this requester knows
    * @param now by the clock of the store
    */
-  default void waitingCounted(
-      Map<WorkType, StoredQueue.Due> stored, Map<WorkType, Long> inMemory, Instant now) {}
+  default void waitingCounted(Map<WorkType, StoredQueue.Due> stored, Instant now) {}
 
   /** Reports the types whose queues are paused, whenever the waiting jobs are counted. */
   default void pausesSeen(Set<WorkType> paused) {}

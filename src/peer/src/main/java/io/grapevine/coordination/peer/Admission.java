@@ -6,11 +6,9 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.Schedule;
-import io.grapevine.coordination.ScheduleGuard;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.Submission;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -61,7 +59,7 @@ public final class Admission {
 
   /** Admits a job that this peer writes itself. */
   Submission admit(JobRequest request, Destination destination) {
-    return admit(request, request.options().delivery() != Delivery.LIVE, _ -> false, destination);
+    return admit(request, true, _ -> false, destination);
   }
 
   /**
@@ -79,7 +77,6 @@ public final class Admission {
       boolean needsWriter,
       Predicate<JobId> isPending,
       Destination destination) {
-    boolean isLive = request.options().delivery() == Delivery.LIVE;
     Optional<JobStore.Key> key = request.key();
     return rules
         .check(request)
@@ -87,7 +84,6 @@ public final class Admission {
         .or(() -> needsWriter ? overload() : Optional.empty())
         .or(() -> refusal(request, isPending))
         .or(() -> quotas.refusal(List.of(request)))
-        .or(() -> isLive ? store.startLive(request.type()) : Optional.empty())
         .orElseGet(() -> destination.store(entry(jobFor(request)), key.orElse(null)));
   }
 
@@ -210,13 +206,12 @@ public final class Admission {
   }
 
   /** The rules for children, which belong to work that was admitted already. */
-  ChildPolicy childPolicy(SchedulerDriver scheduler, ScheduleGuard rights) {
+  ChildPolicy childPolicy(SchedulerDriver scheduler) {
     return new ChildAdmission(
         this,
         rules,
         components.catalog(),
         scheduler,
-        rights,
         components.bounds().limits().client().bytes());
   }
 }

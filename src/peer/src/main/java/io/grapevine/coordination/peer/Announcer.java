@@ -6,12 +6,10 @@ import io.grapevine.coordination.loop.DeadlineListener;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.job.message.Sample;
-import io.grapevine.job.message.Subtype;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Collections;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -20,7 +18,7 @@ import java.util.function.Supplier;
 
 /**
  * Announces the work types and the load of this peer: often at the start, later once per {@link
- * Announcement#interval}, and within a second after a change of the work types or subtypes.
+ * Announcement#interval}, and within a second after a change of the work types.
  */
 final class Announcer implements DeadlineListener {
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
@@ -33,7 +31,6 @@ final class Announcer implements DeadlineListener {
   private boolean isInLargeNetwork;
   private Instant next;
   private SortedSet<WorkType> workTypes = Collections.emptySortedSet();
-  private List<Subtype> subtypes = List.of();
   private Map<WorkType, String> obstacles = Map.of();
 
   Announcer(Supplier<Announcement> announcement, Consumer<Announcement> audience, Instant start) {
@@ -74,9 +71,7 @@ final class Announcer implements DeadlineListener {
       due = now.plus(pause);
       pause = pause.multipliedBy(2);
       announce(latest);
-    } else if (!latest.workTypes().equals(workTypes)
-        || !latest.subtypes().equals(subtypes)
-        || !latest.obstacles().equals(obstacles)) {
+    } else if (!latest.workTypes().equals(workTypes) || !latest.obstacles().equals(obstacles)) {
       announce(latest);
     }
     // Align to the full second, like RecentActivity, so that an idle loop wakes only once for both.
@@ -93,7 +88,6 @@ final class Announcer implements DeadlineListener {
 
   private void announce(Announcement latest) {
     workTypes = latest.workTypes();
-    subtypes = latest.subtypes();
     obstacles = latest.obstacles();
     audience.accept(latest);
   }

@@ -4,7 +4,6 @@ import io.grapevine.coordination.Child;
 import io.grapevine.coordination.ChildPolicy;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Schedule;
-import io.grapevine.coordination.ScheduleGuard;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -26,7 +25,6 @@ record ChildAdmission(
     RequestRules rules,
     WorkCatalog catalog,
     SchedulerDriver scheduler,
-    ScheduleGuard rights,
     long maxTreeBytes)
     implements ChildPolicy {
   @Override
@@ -42,8 +40,7 @@ record ChildAdmission(
     }
     JobRequest request = request(parent.spec(), child);
     return (child.isLast() ? rules.checkOptions(request) : rules.check(request))
-        .map(RequestRules::describe)
-        .or(() -> rights.objectionToChild(request).map(it -> "is not allowed: " + it));
+        .map(RequestRules::describe);
   }
 
   @Override

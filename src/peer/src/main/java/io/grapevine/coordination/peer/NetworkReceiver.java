@@ -1,6 +1,5 @@
 package io.grapevine.coordination.peer;
 
-import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.NetworkEvents;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
@@ -28,7 +27,6 @@ record NetworkReceiver(
     EventLoop loop,
     SchedulerDriver scheduler,
     WorkerDriver worker,
-    LiveJobs live,
     PeerDirectory directory,
     Announcer announcer,
     Listeners listeners)
@@ -49,12 +47,6 @@ record NetworkReceiver(
     EventPriority priority =
         event instanceof AttemptEvent ? EventPriority.ATTEMPTS : EventPriority.GOSSIP;
     return post(priority, () -> scheduler.handle(event));
-  }
-
-  @Override
-  public boolean outputReceived(AttemptId attempt, LiveJob.Step.Output output)
-      throws InterruptedException {
-    return live.received(attempt, output, this::schedulerEvent);
   }
 
   @Override

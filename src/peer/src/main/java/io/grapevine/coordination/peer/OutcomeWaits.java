@@ -68,9 +68,7 @@ final class OutcomeWaits implements AutoCloseable {
     CancelRequested request = new CancelRequested(id, reason);
     Optional<Job> job = store.find(id);
     boolean isOpen = job.isPresent() && !job.get().status().isFinal();
-    if (isOpen && job.orElseThrow().spec().isLive()) {
-      notifyScheduler(request);
-    } else if (isOpen && !(store.isClaimed(id) && cancelHere(request))) {
+    if (isOpen && !(store.isClaimed(id) && cancelHere(request))) {
       cancelElsewhere(request);
     }
     return job.map(found -> new Cancellation(found, found.status().isFinal()));

@@ -12,7 +12,6 @@ import io.grapevine.coordination.machine.LoadProbe;
 import io.grapevine.coordination.machine.MonotonicClock;
 import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.coordination.monitoring.JobTracing;
-import io.grapevine.coordination.store.LiveJobStore;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.worker.WorkerConfig;
 import java.util.List;
@@ -57,9 +56,7 @@ public record PeerComponents(
     JobTracing tracing,
     CallbackAdmission callbacks) {
 
-  /** Wraps the store so that live jobs are kept in memory. */
   public PeerComponents {
-    store = new LiveJobStore(store);
     listeners = List.copyOf(listeners);
   }
 }

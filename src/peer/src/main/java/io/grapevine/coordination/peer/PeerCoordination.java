@@ -10,10 +10,8 @@ import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.KnownPeer;
-import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.PeerNames;
-import io.grapevine.coordination.ScheduleGuard;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
@@ -60,7 +58,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -90,7 +87,6 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   private final EventLoop loop;
   private final SchedulerDriver scheduler;
   private final Admission admission;
-  private final LiveJobs live;
   private final WorkerDriver worker;
 
   private final JobWatches watches = new JobWatches();
@@ -131,7 +127,6 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
             watches,
             listeners,
             loop);
-    this.live = new LiveJobs(this, components.store());
     this.admission = new Admission(components);
     this.worker = new WorkerDriver(components, listeners, loop);
     this.announcer = new Announcer(this::announcement, this::announce, clock.instant());
@@ -157,8 +152,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     loop.add(activity);
     loop.add(announcer);
     NetworkReceiver events =
-        new NetworkReceiver(
-            components, loop, scheduler, worker, live, directory, announcer, listeners);
+        new NetworkReceiver(components, loop, scheduler, worker, directory, announcer, listeners);
     OutcomeQuery newest = new OutcomeQuery(Long.MAX_VALUE, OutcomeQuery.MAX_LIMIT);
     recentWork.count(ledger().page(newest).outcomes().reversed());
     ledger()
@@ -220,7 +214,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   private Submission store(JobEvent.Submitted admitted, JobStore.@Nullable Key key) {
     JobEvent.Submitted entry = admitted;
     JobSpec spec = entry.spec();
-    if (spec.payload().bytes().source() != null && !spec.isLive()) {
+    if (spec.payload().bytes().source() != null) {
       // Store a large payload first, so that the write neither counts against the job's timeout nor
       // keeps a worker waiting.
       try {
@@ -230,19 +224,11 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
       }
     }
 
-    if (spec.needsPromotion()
-        || spec.options().uniqueKey() != null
-        || (isStopping && !spec.isLive())) {
+    if (spec.needsPromotion() || spec.options().uniqueKey() != null || isStopping) {
       return scheduler.store(entry, key).join();
     }
-    live.submitted(entry);
     Submission answer = scheduler.submit(entry, key);
-    if (!(answer instanceof Submission.Accepted)) {
-      live.rejected(spec.id());
-    }
-    return answer instanceof Submission.NotAccepting && !spec.isLive()
-        ? scheduler.store(entry, key).join()
-        : answer;
+    return answer instanceof Submission.NotAccepting ? scheduler.store(entry, key).join() : answer;
   }
 
   /**
@@ -253,12 +239,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     scheduler.storeWhileStopping();
   }
 
-  @Override
-  public LiveJob follow(JobId id) {
-    return live.follow(id);
-  }
-
-  /** The jobs of this requester, including the live ones, which are not stored. */
+  /** The jobs of this requester. */
   public JobReader store() {
     return components.store();
   }
@@ -305,11 +286,10 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   @Override
   public void cancelAll(List<JobSpec> jobs, String reason) {
-    Function<JobSpec, CancelRequested> request = job -> new CancelRequested(job.id(), reason);
-    components
-        .store()
-        .requestCancellations(jobs.stream().filter(job -> !job.isLive()).map(request).toList());
-    jobs.stream().map(request).forEach(scheduler::post);
+    List<CancelRequested> requests =
+        jobs.stream().map(job -> new CancelRequested(job.id(), reason)).toList();
+    components.store().requestCancellations(requests);
+    requests.forEach(scheduler::post);
   }
 
   @Override
@@ -333,8 +313,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
         .find(id)
         .flatMap(
             job ->
-                components
-                    .store()
+                store()
                     .payload(id)
                     .map(
                         payload ->
@@ -366,8 +345,8 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   /**
    * Whether this peer may still read a payload or result of the job from the {@link Spool}; true if
-   * it is too busy to tell. A requester does so until the outcome is stored, or as long as it
-   * remembers a live job. Waits for the loop thread and for the store.
+   * it is too busy to tell. A requester does so until the outcome is stored. Waits for the loop
+   * thread and for the store.
    */
   public boolean usesSpoolFor(JobId id) {
     if (hasStopped) {
@@ -376,15 +355,12 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     CompletableFuture<Boolean> atWorker = new CompletableFuture<>();
     loop.post(EventPriority.GOSSIP, () -> atWorker.complete(worker.hasJob(id)));
     return atWorker.completeOnTimeout(true, STOP_LIMIT.toSeconds(), TimeUnit.SECONDS).join()
-        || store()
-            .find(id)
-            .filter(job -> job.spec().isLive() || (!job.status().isFinal() && !job.isParent()))
-            .isPresent();
+        || store().find(id).filter(job -> !job.status().isFinal() && !job.isParent()).isPresent();
   }
 
   /** The rules by which the store makes children at this peer. */
-  public ChildPolicy childPolicy(ScheduleGuard rights) {
-    return admission.childPolicy(scheduler, rights);
+  public ChildPolicy childPolicy() {
+    return admission.childPolicy(scheduler);
   }
 
   @Override
@@ -395,14 +371,9 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   /** Counts the due jobs that wait for a worker, and notifies the listeners. Loop thread only. */
   private int queueDepth() {
     Map<WorkType, StoredQueue.Due> stored = store().queue().due();
-    Map<WorkType, Long> inMemory = scheduler.waitingByType();
-    listeners.notifyEach(each -> each.waitingCounted(stored, inMemory, now()));
+    listeners.notifyEach(each -> each.waitingCounted(stored, now()));
     listeners.notifyEach(each -> each.pausesSeen(store().queue().paused()));
-    return (int)
-        Stream.concat(
-                stored.values().stream().map(StoredQueue.Due::jobs), inMemory.values().stream())
-            .mapToLong(Long::longValue)
-            .sum();
+    return (int) stored.values().stream().mapToLong(StoredQueue.Due::jobs).sum();
   }
 
   @Override
@@ -506,10 +477,8 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   public void drain() throws InterruptedException {
     isStopping = true;
     scheduler.stopTakingOver();
-    live.drain();
     announce(announcement());
     shutdown.drain();
-    live.endAll();
   }
 
   /** Makes the drain hand running jobs back at once. */
@@ -558,7 +527,6 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
         available,
         load,
         components.version(),
-        isStopping ? List.of() : components.runner().subtypes(),
         components.worker().attributes(),
         directory.interval(available, clock.instant()),
         components.runner().pausedFor(),

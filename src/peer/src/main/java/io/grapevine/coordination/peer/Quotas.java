@@ -7,7 +7,6 @@ import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.StoredQueue.Size;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.machine.DiskRoom;
-import io.grapevine.job.Delivery;
 import io.grapevine.limits.BoundedMap;
 import io.grapevine.limits.RateLimit;
 import java.time.Duration;
@@ -59,10 +58,8 @@ final class Quotas {
     JobRequest request = requests.getLast();
     Size added =
         new Size(requests.size(), requests.stream().mapToLong(it -> it.payload().size()).sum());
-    // A live job is never stored, so only the rate applies to it.
-    boolean isStored = request.options().delivery() != Delivery.LIVE;
     Size used = queue.size(request.client()).plus(added);
-    long room = isStored ? disk.get().forNewJobs() : Long.MAX_VALUE;
+    long room = disk.get().forNewJobs();
     if (room <= 0) {
       return Optional.of(new Submission.StorageUnavailable(StoreFault.FULL, FULL_RETRY_AFTER));
     }
@@ -73,14 +70,14 @@ final class Quotas {
                   + " leave free. Wait for jobs to end, cancel some, or send less.",
               FULL_RETRY_AFTER));
     }
-    if (isStored && exceeds(used, limits.client())) {
+    if (exceeds(used, limits.client())) {
       return Optional.of(
           new Submission.OverQuota(
               "This request would exceed its client's quota of %s unfinished jobs or %s bytes of payloads. Wait for jobs to end, cancel some, or send less."
                   .formatted(limits.client().jobs(), limits.client().bytes()),
               FULL_RETRY_AFTER));
     }
-    if (isStored && exceeds(queue.size().plus(added), limits.store())) {
+    if (exceeds(queue.size().plus(added), limits.store())) {
       return Optional.of(new Submission.QueueFull(FULL_RETRY_AFTER));
     }
     if (request.idempotencyKey() != null

@@ -9,19 +9,18 @@ import io.grapevine.coordination.ChildList;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.ListTypes;
-import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
@@ -50,9 +49,6 @@ final class RequestRules {
 
   /** The default timeout of an attempt, so that a hanging attempt does not last for days. */
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofMinutes(10);
-
-  /** The default timeout of a live job, whose client is waiting. */
-  private static final Duration LIVE_TIMEOUT = Duration.ofMinutes(1);
 
   /** How far ahead a job can be scheduled. */
   private static final Duration MAX_DELAY = Duration.ofDays(3_650);
@@ -109,10 +105,6 @@ final class RequestRules {
           "maxAttempts",
           "must be from 1 to %s, the grapevine.jobs.max-attempts of this peer"
               .formatted(config.maxAttempts()));
-    }
-    if (options.callback() != null && options.delivery() == Delivery.LIVE) {
-      return outOfRange(
-          "callback", "must be left out: a live job is not stored, and ends with its response");
     }
 
     if (isTooLong(options.attemptTimeout())) {
@@ -176,18 +168,14 @@ final class RequestRules {
   }
 
   private Optional<Submission> checkScheduling(JobOptions options) {
-    Optional<String> option = schedulingOption(options);
-    if (option.isPresent() && options.delivery() == Delivery.LIVE) {
-      return outOfRange(
-          option.get(), "must be left out: a live job is not stored, and starts at once");
-    }
     if (options.runAt() != null && options.delay() != null) {
       return outOfRange("delay", "must be left out if the job has runAt");
     }
     if ((options.delay() != null && options.delay().compareTo(MAX_DELAY) > 0)
         || (options.runAt() != null
             && options.runAt().isAfter(wallClock.instant().plus(MAX_DELAY)))) {
-      return outOfRange(option.orElseThrow(), "must be at most ten years ahead");
+      return outOfRange(
+          options.delay() == null ? "runAt" : "delay", "must be at most ten years ahead");
     }
     if (options.backoff() != null && isTooLong(options.backoff().max())) {
       return outOfRange(
@@ -205,17 +193,15 @@ final class RequestRules {
     return Optional.empty();
   }
 
-  /** The name of an option for which a job may have to wait in the store; empty if it has none. */
+  /** The name of an option that decides whether or when a job becomes due; empty if it has none. */
   static Optional<String> schedulingOption(JobOptions options) {
     Map<String, @Nullable Object> all = new LinkedHashMap<>();
     all.put("runAt", options.runAt());
     all.put("delay", options.delay());
-    all.put("concurrencyKey", options.concurrency());
     all.put("after", options.after());
     all.put("afterAny", options.afterAny());
     all.put("payloadFrom", options.payloadFrom());
     all.put("uniqueKey", options.uniqueKey());
-    all.put("backoff", options.backoff());
     return all.keySet().stream().filter(name -> all.get(name) != null).findFirst();
   }
 
@@ -250,15 +236,12 @@ final class RequestRules {
   }
 
   private static boolean mayPrecede(JobSpec job, JobRequest successor) {
-    return job.client().equals(successor.client()) && !job.isLive() && job.parent() == null;
+    return job.client().equals(successor.client()) && job.parent() == null;
   }
 
-  /**
-   * Fills in the defaults of the request's queue, within the limits of this peer. A live job gets
-   * none.
-   */
+  /** Fills in the defaults of the request's queue, within the limits of this peer. */
   JobRequest withDefaults(JobRequest request, Queues.Defaults queue) {
-    if (queue.equals(Queues.Defaults.NONE) || request.options().delivery() == Delivery.LIVE) {
+    if (queue.equals(Queues.Defaults.NONE)) {
       return request;
     }
     JobOptions defaults =
@@ -292,12 +275,11 @@ final class RequestRules {
     hard.addAll(isBatch ? List.of() : implied(request, payload));
     int attempts = requireNonNullElse(asked.maxAttempts(), config.defaultAttempts());
     boolean needsAttemptTimeout =
-        (isBatch || asked.timeout() == null)
-            && asked.attemptTimeout() == null
-            && asked.delivery() != Delivery.LIVE;
+        (isBatch || asked.timeout() == null) && asked.attemptTimeout() == null;
     JobOptions options =
         asked.toBuilder()
-            .timeout(requireNonNullElse(asked.timeout(), defaultTimeout(asked)))
+            // A job waits as long as it may, so that a backlog does not expire by default.
+            .timeout(requireNonNullElse(asked.timeout(), config.maxTimeout()))
             .maxAttempts(attempts)
             .attemptTimeout(
                 needsAttemptTimeout
@@ -310,13 +292,6 @@ final class RequestRules {
             .requirements(new Requirements(hard, asked.requirements().soft()))
             .build();
     return new JobSpec(id, request.type(), payload, options, null, request.client());
-  }
-
-  /** A stored job waits as long as it may, so that a backlog does not expire by default. */
-  private Duration defaultTimeout(JobOptions asked) {
-    return asked.delivery() == Delivery.LIVE
-        ? min(LIVE_TIMEOUT, config.maxTimeout())
-        : config.maxTimeout();
   }
 
   /** Returns the requested start time, or null if there is none or it has already passed. */
@@ -349,7 +324,7 @@ final class RequestRules {
     try {
       ChildList items = new ChildList(batch.payload(), batch.type(), 0);
       for (Child item; errors.size() < MAX_FAULTS && (item = items.next()) != null; index++) {
-        if (index == BatchPlan.Growth.MAX_ITEMS) {
+        if (index == JobTrees.MAX_JOBS) {
           return outOfRange("items", "must be at most " + index);
         }
         if (!item.equals(new Child(batch.type(), item.payload(), JobOptions.DEFAULTS))) {

@@ -21,7 +21,6 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.WaitReason;
-import io.grapevine.job.WorkType;
 import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.ReconnectPolicy;
@@ -185,7 +184,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
     CompletableFuture<Submission> answer = new CompletableFuture<>();
     submissions.put(entry.job(), new Pending(key, answer));
     if (!post(new SchedulerEvent.Submitted(entry))) {
-      reject(entry.job(), SchedulerEffect.Rejection.STOPPING, JobQueueLimits.MIN_RETRY_AFTER);
+      reject(entry.job(), SchedulerEffect.Rejection.STOPPING);
     }
     return answer
         .completeOnTimeout(
@@ -248,7 +247,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
   }
 
   private Submission stopping() {
-    return rejection(SchedulerEffect.Rejection.STOPPING, JobQueueLimits.MIN_RETRY_AFTER);
+    return rejection(SchedulerEffect.Rejection.STOPPING);
   }
 
   private CompletableFuture<Submission> enqueue(
@@ -289,15 +288,10 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
     }
   }
 
-  /** See {@link Scheduler#waitingByType}. */
-  Map<WorkType, Long> waitingByType() {
-    return scheduler.waitingByType();
-  }
-
-  private void reject(JobId job, SchedulerEffect.Rejection reason, Duration retryAfter) {
+  private void reject(JobId job, SchedulerEffect.Rejection reason) {
     Pending client = submissions.remove(job);
     if (client != null) {
-      client.answer().complete(rejection(reason, retryAfter));
+      client.answer().complete(rejection(reason));
     }
   }
 
@@ -488,8 +482,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
       }
       case SchedulerEffect.Notify(JobEvent event) -> notify(event);
       case SchedulerEffect.ToNetwork message -> network.send(message);
-      case SchedulerEffect.Rejected(JobId job, var reason, Duration retryAfter) ->
-          reject(job, reason, retryAfter);
+      case SchedulerEffect.Rejected(JobId job, var reason) -> reject(job, reason);
       case SchedulerEffect.EntryDropped _ -> listeners.eventDropped(Dropped.HISTORY);
       case SchedulerEffect.Resumed it when it.isClaim() ->
           listeners.notifyEach(each -> each.jobClaimed(it.history()));
@@ -585,14 +578,14 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
     }
   }
 
-  private Submission rejection(SchedulerEffect.Rejection reason, Duration retryAfter) {
+  private Submission rejection(SchedulerEffect.Rejection reason) {
 
     return switch (reason) {
       case STOPPING ->
           new Submission.NotAccepting(
-              "This peer is about to stop. Use another peer, or retry later.", retryAfter);
-      case STORE_UNAVAILABLE -> new Submission.StorageUnavailable(fault(), retryAfter);
-      case QUEUE_FULL -> new Submission.QueueFull(retryAfter);
+              "This peer is about to stop. Use another peer, or retry later.",
+              JobQueueLimits.MIN_RETRY_AFTER);
+      case STORE_UNAVAILABLE -> unavailable(fault());
     };
   }
 }

@@ -166,8 +166,7 @@ public final class Schedules implements ScheduleService, AutoCloseable {
 
   private static Optional<Submission> refusal(JobRequest job) {
     JobOptions options = job.options();
-    Optional<String> timing =
-        RequestRules.schedulingOption(options.toBuilder().concurrency(null).backoff(null).build());
+    Optional<String> timing = RequestRules.schedulingOption(options);
     if (timing.isPresent()) {
       return outOfRange(
           timing.get(), "must be left out, since the schedule decides when the job runs");

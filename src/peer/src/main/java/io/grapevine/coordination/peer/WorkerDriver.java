@@ -17,7 +17,6 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.Offer;
 import io.grapevine.job.selection.Load;
 import io.grapevine.job.selection.Readiness;
@@ -31,7 +30,6 @@ import io.grapevine.worker.Worker;
 import io.grapevine.worker.WorkerConfig;
 import io.grapevine.worker.WorkerEffect;
 import io.grapevine.worker.WorkerEvent;
-import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -243,17 +241,6 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   }
 
   @Override
-  public boolean isLive(Assignment assignment) {
-    return network.isLive(assignment);
-  }
-
-  @Override
-  public void written(Assignment assignment, String mediaType, Bytes piece)
-      throws IOException, InterruptedException {
-    network.sendOutput(assignment, mediaType, piece);
-  }
-
-  @Override
   public void completed(Assignment assignment, Content result, Usage usage) {
     ended(assignment, new WorkerEvent.RunCompleted(assignment, result, usage));
   }
@@ -296,9 +283,6 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
 
   private void carryOut(WorkerEffect.StorageEffect task) {
     switch (task) {
-      // The output of a live job may be private, so it is never written to disk.
-      case WorkerEffect.StoreResult(StoredResult about, Content _)
-          when network.isLive(about.assignment()) -> {}
       case WorkerEffect.StoreResult(StoredResult about, Content result) -> {
         Assignment assignment = about.assignment();
         var _ =

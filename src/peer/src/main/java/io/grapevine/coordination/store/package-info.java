@@ -1,7 +1,4 @@
-/**
- * Writes the histories of jobs. {@link io.grapevine.coordination.store.LiveJobStore} keeps live
- * jobs off the disk.
- */
+/** Encodes and writes the histories of jobs. */
 @NullMarked
 package io.grapevine.coordination.store;
 

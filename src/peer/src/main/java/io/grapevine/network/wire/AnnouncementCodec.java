@@ -7,15 +7,12 @@ import com.google.protobuf.ByteString;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.WellFormedText;
 import io.grapevine.job.message.Announcement;
-import io.grapevine.job.message.Subtype;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Load;
 import io.grapevine.libp2p.identity.PeerRecord;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -33,7 +30,7 @@ public final class AnnouncementCodec {
   static final int MAX_VERSION_LENGTH = 64;
   private static final int MAX_CAPABILITIES = 64;
 
-  /** Bytes before an attribute or a subtype: its tag and its length. */
+  /** Bytes before an attribute: its tag and its length. */
   private static final int MAX_FIELD_OVERHEAD = 3;
 
   private AnnouncementCodec() {}
@@ -68,20 +65,8 @@ public final class AnnouncementCodec {
     if (peerRecord.length <= MAX_PEER_RECORD_BYTES) {
       message.setPeerRecord(ByteString.copyFrom(peerRecord));
     }
-    // Subtypes, attributes and obstacles that would make the message too long are left out.
+    // Attributes and obstacles that would make the message too long are left out.
     int length = message.build().getSerializedSize();
-    for (Subtype subtype : announcement.subtypes()) {
-      var encoded =
-          io.grapevine.network.wire.Subtype.newBuilder()
-              .setWorkType(subtype.type().name())
-              .setName(subtype.name())
-              .addAllDetails(WireFields.attributes(subtype.details()))
-              .build();
-      length += encoded.getSerializedSize() + MAX_FIELD_OVERHEAD;
-      if (length <= MAX_BYTES) {
-        message.addSubtypes(encoded);
-      }
-    }
     for (var attribute : WireFields.attributes(announcement.attributes())) {
       length += attribute.getSerializedSize() + MAX_FIELD_OVERHEAD;
       if (length <= MAX_BYTES) {
@@ -124,7 +109,6 @@ public final class AnnouncementCodec {
             types,
             load,
             version,
-            subtypes(message),
             attributes(message),
             Duration.ofMillis(Integer.toUnsignedLong(message.getIntervalMs())),
             WireFields.duration(message.getPausedMs(), 0),
@@ -153,23 +137,6 @@ public final class AnnouncementCodec {
     } catch (IllegalArgumentException wrong) {
       throw new MalformedException(String.valueOf(wrong.getMessage()));
     }
-  }
-
-  private static List<Subtype> subtypes(io.grapevine.network.wire.Announcement message)
-      throws MalformedException {
-    require(
-        message.getSubtypesCount() <= Subtype.MAX_COUNT, "announcement names too many subtypes");
-    List<Subtype> subtypes = new ArrayList<>();
-    for (var subtype : message.getSubtypesList()) {
-      try {
-        WorkType type = WireFields.workType(subtype.getWorkType());
-        Attributes details = WireFields.attributes(subtype.getDetailsList());
-        subtypes.add(new Subtype(type, subtype.getName(), details));
-      } catch (IllegalArgumentException wrong) {
-        throw new MalformedException(String.valueOf(wrong.getMessage()));
-      }
-    }
-    return subtypes;
   }
 
   /**

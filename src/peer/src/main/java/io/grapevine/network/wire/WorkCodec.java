@@ -50,7 +50,6 @@ public final class WorkCodec {
     return usual
         + switch (message) {
           case WorkMessage.Log(LogPiece piece) -> piece.text().size();
-          case WorkMessage.Output it -> it.piece().size() + 4 * usual;
           case WorkMessage.Payload it ->
               3L
                   * (it.mediaType().length()
@@ -88,11 +87,6 @@ public final class WorkCodec {
       }
       case WorkMessage.Progressed(Progress it) ->
           frame.getProgressBuilder().setPercent(it.percent()).setMessage(it.message());
-      case WorkMessage.Output output ->
-          frame
-              .getOutputBuilder()
-              .setMediaType(output.mediaType())
-              .setPiece(ByteString.copyFrom(output.piece().array()));
       case WorkMessage.Result result ->
           frame
               .getResultBuilder()
@@ -129,7 +123,6 @@ public final class WorkCodec {
         .setDigestKey(ByteString.copyFrom(award.digestKey().array()))
         .setTimeLeftMs(WireFields.millis(award.timeLeft()))
         .setLeaseMs(WireFields.millis(award.lease()))
-        .setLive(award.live())
         .setWaiting(award.waiting())
         .setMayWait(award.mayWait())
         .setSideStream(award.onSideStream())
@@ -174,7 +167,6 @@ public final class WorkCodec {
               trace(frame.getPayload().getTraceparent(), frame.getPayload().getBaggage()));
       case PROGRESS -> decode(frame.getProgress());
       case LOG -> decode(frame.getLog());
-      case OUTPUT -> decode(frame.getOutput());
       case RESULT -> decode(frame.getResult());
       case FAILURE ->
           new WorkMessage.WorkFailure(
@@ -210,7 +202,6 @@ public final class WorkCodec {
         Bytes.wrap(award.getDigestKey().toByteArray()),
         WireFields.duration(award.getTimeLeftMs()),
         WireFields.duration(award.getLeaseMs()),
-        award.getLive(),
         WireFields.between(
             award.getWaiting(), 0, io.grapevine.job.message.Offer.MAX_JOBS, "waiting"),
         submitter.isEmpty() ? null : submitter,
@@ -245,11 +236,6 @@ public final class WorkCodec {
         size > 0 && size <= Math.min(LogPiece.MAX_SIZE, log.getEnd()),
         "a piece of the log has a wrong size");
     return new WorkMessage.Log(new LogPiece(log.getEnd(), Bytes.wrap(log.getText().toByteArray())));
-  }
-
-  private static WorkMessage.Output decode(Output output) throws MalformedException {
-    return new WorkMessage.Output(
-        mediaType(output.getMediaType()), Bytes.wrap(output.getPiece().toByteArray()));
   }
 
   /** The work does not depend on the trace, so a malformed one is ignored. */

@@ -38,7 +38,6 @@ public sealed interface WorkMessage {
       Bytes digestKey,
       Duration timeLeft,
       Duration lease,
-      boolean live,
       int waiting,
       @Nullable String submitter,
       boolean mayWait,
@@ -66,9 +65,6 @@ public sealed interface WorkMessage {
 
   /** From the worker: the handler has made progress. */
   record Progressed(Progress progress) implements WorkMessage {}
-
-  /** From the worker: the next piece of the result of a live job. */
-  record Output(String mediaType, Bytes piece) implements WorkMessage {}
 
   /**
    * From the worker, before the bytes of the result.

@@ -6,22 +6,17 @@ import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.ScheduleStore;
 import io.grapevine.coordination.SharedStore;
-import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.limits.BoundedMap;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Notifications;
 import io.grapevine.storage.sql.StoreException;
 import java.time.InstantSource;
-import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -31,8 +26,6 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class JobStorage implements AutoCloseable {
-  /** The plans of so many batches are cached. */
-  private static final int MAX_PLANS = 8;
 
   /** These hints to the other requesters are followed by the id of a job. */
   static final String DUE_HINT = "due:";
@@ -56,7 +49,6 @@ public final class JobStorage implements AutoCloseable {
   private final Database database;
   private final SqlJobStore jobs;
   private volatile @Nullable ParentWatch parents;
-  private volatile @Nullable SecretEraser eraser;
 
   private JobStorage(PeerId self, Database database, JobStoreConfig config, InstantSource clock) {
     this.self = self;
@@ -110,18 +102,10 @@ public final class JobStorage implements AutoCloseable {
     }
   }
 
-  /**
-   * Starts erasing secrets from the payloads of finished jobs. The catalog identifies the secrets.
-   */
-  public void eraseSecrets(WorkCatalog catalog) {
-    eraser = SecretEraser.start(database, tables, catalog);
-  }
-
   /** Starts making the children of parents, and ending those parents. Only a requester does. */
   public void startParentWatch(ChildPolicy policy, Spool spool) {
-    Map<JobId, BatchPlan> plans = Collections.synchronizedMap(new BoundedMap<>(MAX_PLANS));
     ParentWatch watch =
-        new ParentWatch(new Parent.Context(self, this, tables, trees, policy, spool, clock, plans));
+        new ParentWatch(new Parent.Context(self, this, tables, trees, policy, spool, clock));
     parents = watch;
     watch.start();
   }
@@ -146,7 +130,7 @@ public final class JobStorage implements AutoCloseable {
     return new SqlScheduleStore(this);
   }
 
-  /** The database of this storage, in which features keep their rows too. */
+  /** The database of this storage. */
   public Database database() {
     return database;
   }
@@ -217,14 +201,9 @@ public final class JobStorage implements AutoCloseable {
     Optional.ofNullable(job.spec().parent()).ifPresent(this::wakeParent);
     queue.concluded(job.spec());
     counts.changed(job.spec(), -1);
-    Optional.ofNullable(eraser).ifPresent(it -> it.finished(job.spec()));
     if (job.spec().options().callback() != null) {
       callbacks.added();
     }
-  }
-
-  boolean hasSecrets(JobSpec job) {
-    return eraser != null && eraser.mayHaveSecrets(job);
   }
 
   boolean isShared() {
@@ -234,7 +213,6 @@ public final class JobStorage implements AutoCloseable {
   /** Releases the lease. The database stays open. */
   @Override
   public void close() {
-    Optional.ofNullable(eraser).ifPresent(SecretEraser::close);
     Optional.ofNullable(parents).ifPresent(ParentWatch::close);
     queue.close();
     counts.close();

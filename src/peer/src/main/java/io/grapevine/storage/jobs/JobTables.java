@@ -115,15 +115,9 @@ final class JobTables {
    *
    * @param job its state, with the payload as {@link LargeContents#write} has returned it
    * @param isClaimed whether this requester keeps it, or leaves it in the store
-   * @param hasSecrets whether its payload may have secrets, which are erased when it is over
    */
   record NewJob(
-      Job job,
-      String history,
-      Content payload,
-      JobStore.@Nullable Key key,
-      boolean isClaimed,
-      boolean hasSecrets) {}
+      Job job, String history, Content payload, JobStore.@Nullable Key key, boolean isClaimed) {}
 
   private record Insertion(NewJob row, Consumer<JobId> answer) {}
 
@@ -298,7 +292,6 @@ final class JobTables {
         idOf(job.parent()),
         Columns.nanos(row.job().submittedAt()),
         row.payload().size(),
-        row.hasSecrets() ? "STORED" : null,
         first == null ? null : first.name(),
         Lanes.of(job),
         dueAt,
@@ -424,13 +417,6 @@ final class JobTables {
     return jobs.isEmpty()
         ? Set.of()
         : Set.copyOf(batch.query(sql(statement), JobTables::id, dialect.anyOf(jobs)));
-  }
-
-  /** Replaces the payload of a finished job, unless the job was deleted meanwhile. */
-  void replacePayload(WriteBatch batch, JobId job, Content content) throws SQLException {
-    List<@Nullable Object> row = new ArrayList<>(attach(batch, job, content));
-    row.add(Columns.id(job));
-    batch.add(sql("replace_payload"), row.toArray());
   }
 
   /** Writes the history of a claimed job, and with it the outcome or the return to the store. */

@@ -23,7 +23,6 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Usage;
-import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.job.data.WellFormedText;
@@ -69,13 +68,15 @@ final class Parent {
   /** The most levels of children below a root. */
   private static final int MAX_DEPTH = 16;
 
-  /** So many items of one {@linkplain BatchPlan#group group} run at once. */
+  /**
+   * So many items of one {@linkplain io.grapevine.work.PayloadInspector#group group} run at once.
+   */
   private static final int GROUP_LIMIT = 4;
 
   /** What retention counts for the rows of a child, in bytes. */
   private static final int ROW_BYTES = 1 << 10;
 
-  /** What all parents of one requester use. The plans are a cache. */
+  /** What all parents of one requester use. */
   record Context(
       PeerId self,
       JobStorage storage,
@@ -83,8 +84,7 @@ final class Parent {
       SqlJobTrees trees,
       ChildPolicy policy,
       Spool spool,
-      InstantSource clock,
-      Map<JobId, BatchPlan> plans) {
+      InstantSource clock) {
     Database database() {
       return storage.database();
     }
@@ -106,8 +106,7 @@ final class Parent {
       Instant expiresAt) {}
 
   /** A child whose end the parent has not counted yet. */
-  record Uncounted(
-      JobId job, JobStatus outcome, long bytes, int place, int distance, @Nullable String key) {}
+  private record Uncounted(JobId job, JobStatus outcome, long bytes, int place) {}
 
   /** The parent's row has changed since it was read, so the turn has to begin anew. */
   static final class OvertakenException extends RuntimeException {}
@@ -235,7 +234,7 @@ final class Parent {
   }
 
   /** Stores the state together with the rows that were added since the last commit. */
-  void commit() {
+  private void commit() {
     String next = state.toJson();
     List<Write> rows = List.copyOf(writes);
     Long wake = wakeAt == null ? null : Columns.nanos(wakeAt);
@@ -277,15 +276,6 @@ final class Parent {
             .resultOf(job.job().isParent() ? spec.id() : requireNonNull(spec.options().retryOf()));
   }
 
-  private BatchPlan plan() {
-    return spec.isBatch() && state.stop == null
-        ? context
-            .plans()
-            .computeIfAbsent(
-                spec.id(), _ -> context.policy().catalog().plan(spec.type(), spec.payload()))
-        : BatchPlan.FIXED;
-  }
-
   private void check() throws IOException {
     Content list = list();
     if (row.depth() > MAX_DEPTH) {
@@ -294,18 +284,15 @@ final class Parent {
     ChildList entries = new ChildList(list, spec.type(), 0);
     long payloads = 0;
     try {
-      for (Child child;
-          state.listed <= BatchPlan.Growth.MAX_ITEMS && (child = entries.next()) != null; ) {
+      for (Child child; state.listed <= JobTrees.MAX_JOBS && (child = entries.next()) != null; ) {
         check(child);
         payloads += child.payload().size();
       }
     } catch (ChildList.MalformedListException malformed) {
       throw refusalOfEntry(String.valueOf(malformed.getMessage()));
     }
-    state.total = state.listed;
     state.isChecked = true;
-    state.reusesChildren =
-        !job.job().isParent() && spec.options().retryOf() != null && !plan().growth().isAllowed();
+    state.reusesChildren = !job.job().isParent() && spec.options().retryOf() != null;
     // An empty list counts too, or a chain of last steps would be free.
     int jobs = Math.max(1, state.listed);
     // The common members of a batch are copied into each item.
@@ -314,7 +301,7 @@ final class Parent {
     RefusedException tooLarge =
         new RefusedException(
             "the lists of a tree have at most %s jobs and %s bytes"
-                .formatted(BatchPlan.Growth.MAX_ITEMS, maxBytes));
+                .formatted(JobTrees.MAX_JOBS, maxBytes));
     writes.add(
         batch ->
             batch.addRequired(
@@ -323,7 +310,7 @@ final class Parent {
                 jobs,
                 bytes,
                 Columns.id(row.root()),
-                BatchPlan.Growth.MAX_ITEMS - jobs,
+                JobTrees.MAX_JOBS - jobs,
                 maxBytes - bytes));
     try {
       if (job.job().isParent()) {
@@ -354,7 +341,6 @@ final class Parent {
     if (refusal.isPresent()) {
       throw refusalOfEntry(refusal.get());
     }
-    state.hasSecrets |= context.policy().catalog().hasSecrets(child.type());
     state.hasLastStep = child.isLast();
     state.listed += child.isLast() ? 0 : 1;
   }
@@ -398,9 +384,9 @@ final class Parent {
       Job before = earlier.get(state.made + 1);
       if (before != null && before.status() == JobStatus.SUCCEEDED) {
         adopted.add(before.id());
-        link(++state.made, before.id(), 0, null);
+        link(++state.made, before.id());
       } else {
-        add(retried(child, before, earlierOptions), 0);
+        link(++state.made, insert(grouped(retried(child, before, earlierOptions))));
       }
       bytes += child.payload().size();
     }
@@ -455,33 +441,16 @@ final class Parent {
     return new Child(child.type(), child.payload(), options);
   }
 
-  /** Adds a child at the next place to the next commit. */
-  void add(Child child, int distance) throws IOException {
-    BatchPlan plan = plan();
-    String item = plan.equals(BatchPlan.FIXED) ? "" : child.payload().bytes().text();
-    String group = plan.group(item);
-    Concurrency turn =
-        group.isEmpty()
-            ? null
-            : new Concurrency(WellFormedText.shortened(spec.id() + " " + group, 255), GROUP_LIMIT);
-    String key = plan.growth().isAllowed() ? plan.key(item) : null;
-    link(
-        ++state.made,
-        insert(
-            new Child(
-                child.type(),
-                child.payload(),
-                child.options().toBuilder().concurrency(turn).build())),
-        distance,
-        key);
-    if (key != null) {
-      remember(key);
+  /** Gives an item of a batch the concurrency key of its group, if it has one. */
+  private Child grouped(Child child) {
+    String group =
+        spec.isBatch() ? context.policy().catalog().group(child.type(), child.payload()) : "";
+    if (group.isEmpty()) {
+      return child;
     }
-  }
-
-  /** Adds a key that this batch has seen to the next commit. */
-  void remember(String key) {
-    writes.add(batch -> batch.add(sql("insert_seen_key"), id(), Frontier.nameOf(key).toBytes()));
+    var key = new Concurrency(WellFormedText.shortened(spec.id() + " " + group, 255), GROUP_LIMIT);
+    return new Child(
+        child.type(), child.payload(), child.options().toBuilder().concurrency(key).build());
   }
 
   private JobId insert(Child child) throws IOException {
@@ -496,9 +465,8 @@ final class Parent {
     return entry.job();
   }
 
-  private void link(int place, JobId child, int distance, @Nullable String key) {
-    writes.add(
-        batch -> batch.add(sql("insert_child"), id(), place, Columns.id(child), distance, key));
+  private void link(int place, JobId child) {
+    writes.add(batch -> batch.add(sql("insert_child"), id(), place, Columns.id(child)));
   }
 
   // Children that end
@@ -520,32 +488,19 @@ final class Parent {
   }
 
   private void count() throws IOException {
-    boolean grows = plan().growth().isAllowed();
-    if (grows && state.made < state.listed) {
-      return; // A link may lead to a start page that is no job yet.
-    }
     RowMapper<Uncounted> mapper =
         (it, _) ->
             new Uncounted(
                 Columns.job(it.getBytes(1)),
                 JobStatus.valueOf(it.getString(2)),
                 it.getLong(3),
-                it.getInt(4),
-                it.getInt(5),
-                it.getString(6));
+                it.getInt(4));
     for (Uncounted child :
-        context.call(
-            batch ->
-                batch.query(
-                    sql("uncounted_children"),
-                    mapper,
-                    id(),
-                    grows ? Frontier.PAGES_PER_TURN : PORTION))) {
+        context.call(batch -> batch.query(sql("uncounted_children"), mapper, id(), PORTION))) {
       boolean isShown = child.place() <= state.made;
       if (!isShown) {
         state.hasLastStepEnded = true;
       } else if (child.outcome() == JobStatus.SUCCEEDED) {
-        isShown = !grows || new Frontier(context, this, spec, plan(), state).follow(child);
         state.succeeded++;
       } else {
         state.failed++;
@@ -571,7 +526,7 @@ final class Parent {
   private void conclude() throws IOException {
     if (state.stop != null) {
       end(state.stop, null);
-    } else if (state.firstFailed != null && !(plan().growth().isAllowed() && state.succeeded > 0)) {
+    } else if (state.firstFailed != null) {
       end(failureOf(state.firstFailed), null);
     } else if (state.lastStep != null) {
       end(null, context.trees().resultOf(state.lastStep));
@@ -585,7 +540,7 @@ final class Parent {
                   before,
                   earlierOptions()));
       state.lastStep = step;
-      link(state.lastPlace(), step, 0, null);
+      link(state.lastPlace(), step);
       wakeAt = row.expiresAt();
       commit();
     } else {
@@ -601,7 +556,7 @@ final class Parent {
         state.failed == 0
             ? "The last step has failed, which is job %s.".formatted(first)
             : "%s of %s children have failed, first job %s."
-                .formatted(state.failed, state.total, first);
+                .formatted(state.failed, state.listed, first);
     return new Failure(FailureCode.WORK_FAILED, error + "\n" + where, failure.retryable());
   }
 
@@ -611,9 +566,7 @@ final class Parent {
         JoinedResults joined = new JoinedResults(files, member)) {
       for (int place = 0; place < state.made; place += SqlJobTrees.PAGE) {
         for (JobTrees.Ended child : context.trees().inOrder(spec.id(), place)) {
-          if (child.failure() == null || !plan().growth().isAllowed()) {
-            joined.add(child.result().get());
-          }
+          joined.add(child.result().get());
         }
       }
       return context.storage().jobs().keep(joined.finish(arguments));
@@ -657,11 +610,7 @@ final class Parent {
             failure,
             receipt,
             delivery == null || !state.isChecked ? 0 : delivery.reward());
-    isReusable =
-        failure != null
-            && failure.code() != FailureCode.INTERNAL
-            && state.isChecked
-            && !state.hasSecrets;
+    isReusable = failure != null && failure.code() != FailureCode.INTERNAL && state.isChecked;
     Content kept = isReusable && !spec.isBatch() ? list() : result;
     if (kept != null && kept.bytes().isDamaged()) {
       throw new UncheckedIOException(new DamagedDataException("the list or the result is damaged"));
@@ -669,10 +618,6 @@ final class Parent {
     wakeAt = null;
     writes.add(batch -> batch.afterRows(last -> last.execute(sql("add_size"), state.bytes, id())));
     record(new JobEvent.Concluded(spec.id(), context.clock().instant(), outcome), kept);
-    if (state.hasSecrets || !state.isChecked) {
-      var _ = context.database().writer().submitErasure(_ -> {}, 0);
-    }
-    context.plans().remove(spec.id());
     context.storage().concluded(job.job());
     context.storage().announce(spec.id());
     context
@@ -715,7 +660,7 @@ final class Parent {
         context.database().dialect().anyOf(unlinked),
         id,
         SqlJobTrees.PAGE);
-    if (batch.execute(trees.sql("delete_seen_keys"), id, id) == 0 && next.isEmpty()) {
+    if (next.isEmpty()) {
       batch.execute(trees.sql("delete_fan_out"), (Object) id);
     }
     // A child that is locked or still awaited must not cause a busy loop.

@@ -3,9 +3,6 @@ package io.grapevine.storage.jobs;
 import com.fasterxml.jackson.annotation.JsonAutoDetect;
 import io.grapevine.job.Failure;
 import io.grapevine.job.JobId;
-import io.grapevine.job.batch.LeftOut;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -23,7 +20,6 @@ final class ParentState {
           .build();
 
   boolean isChecked;
-  boolean hasSecrets;
   boolean hasLastStep;
 
   /**
@@ -37,7 +33,6 @@ final class ParentState {
 
   // These count children, without the last step.
   int listed;
-  int total;
   int made;
   int succeeded;
   int failed;
@@ -60,8 +55,6 @@ final class ParentState {
 
   /** The place up to which the children have been cancelled. */
   int cancelledUpTo;
-
-  SortedMap<String, LeftOut> leftOut = new TreeMap<>();
 
   static ParentState of(String json) {
     return JSON.readValue(json, ParentState.class);

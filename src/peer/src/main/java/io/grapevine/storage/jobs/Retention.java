@@ -86,7 +86,7 @@ final class Retention implements AutoCloseable {
   /** Jobs that are deleted in one transaction. */
   private static final int JOBS_PER_WRITE = 250;
 
-  /** SQLite overwrites what it deletes, so these bytes pass through its write-ahead log. */
+  /** The bytes of payloads that are dropped in one transaction. */
   private static final long BYTES_PER_WRITE = 8 << 20;
 
   /** The number of free pages that the SQLite file keeps for new jobs instead of shrinking. */

@@ -31,7 +31,6 @@ import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import io.grapevine.scheduler.queue.Lanes;
 import io.grapevine.storage.jobs.JobTables.KeyTakenException;
-import io.grapevine.storage.jobs.JobTables.KeyUse;
 import io.grapevine.storage.jobs.JobTables.NewJob;
 import io.grapevine.storage.jobs.UnfinishedJob.Change;
 import io.grapevine.storage.sql.Columns;
@@ -220,8 +219,7 @@ public final class SqlJobStore implements JobStore {
 
   NewJob unclaimed(JobEvent.Submitted event, Content payload, @Nullable Key key) {
     String history = HistoryText.line(0, event);
-    return new NewJob(
-        Job.submitted(event), history, payload, key, false, storage.hasSecrets(event.spec()));
+    return new NewJob(Job.submitted(event), history, payload, key, false);
   }
 
   private CompletableFuture<Submission> unlessRepeated(
@@ -273,13 +271,7 @@ public final class SqlJobStore implements JobStore {
         insertRow(
                 event.spec(),
                 payload ->
-                    new NewJob(
-                        write.change().job(),
-                        write.change().history(),
-                        payload,
-                        key,
-                        true,
-                        storage.hasSecrets(event.spec())),
+                    new NewJob(write.change().job(), write.change().history(), payload, key, true),
                 batch -> {
                   write.prepare(batch, first);
                   return true;
@@ -389,11 +381,6 @@ public final class SqlJobStore implements JobStore {
     }
     storage.wake();
     return Set.copyOf(deleted);
-  }
-
-  @Override
-  public Optional<Submission> startLive(WorkType type) {
-    return storage.queues.startLive(type);
   }
 
   @Override
@@ -552,11 +539,6 @@ public final class SqlJobStore implements JobStore {
                 use.fingerprint().equals(key.fingerprint())
                     ? find(use.job()).or(() -> deleted(key, request)).map(Submission.Repeated::new)
                     : Optional.of(new Submission.KeyConflict(use.job())));
-  }
-
-  @Override
-  public Optional<JobId> jobOf(Key key) {
-    return read(() -> tables.keyUse(key.value())).map(KeyUse::job);
   }
 
   /** Reads the key again, since its job may have been deleted just now. */

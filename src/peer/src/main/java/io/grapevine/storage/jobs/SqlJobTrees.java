@@ -54,12 +54,11 @@ final class SqlJobTrees implements JobTrees {
         (row, _) -> {
           ParentState it = ParentState.of(row.getString(1));
           return new Counts(
-              it.total,
+              it.isChecked ? it.listed : 0,
               it.lastStep == null ? row.getInt(2) : 0,
               it.succeeded,
               it.failed,
-              it.lastStep,
-              List.copyOf(it.leftOut.values()));
+              it.lastStep);
         };
     return query("count_children", mapper, (Object) Columns.id(parent)).stream()
         .findFirst()
@@ -82,7 +81,6 @@ final class SqlJobTrees implements JobTrees {
                         it.job(),
                         it.place(),
                         it.sequence(),
-                        it.key(),
                         failureOf(jobs.get(it.job())),
                         it.result()))
         .toList();
@@ -107,8 +105,7 @@ final class SqlJobTrees implements JobTrees {
         job,
         row.getInt(7),
         row.getInt(8),
-        row.getString(9),
-        row.getBoolean(10) ? null : GONE,
+        row.getBoolean(9) ? null : GONE,
         () -> small == null ? resultOf(job) : small);
   }
 

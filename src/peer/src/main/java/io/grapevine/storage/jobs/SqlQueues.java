@@ -2,15 +2,12 @@ package io.grapevine.storage.jobs;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
-import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.Queues;
-import io.grapevine.coordination.Submission;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.StartBudget;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.WorkRole;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.scheduler.queue.JobQueueLimits;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Statements;
@@ -27,7 +24,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -201,28 +197,6 @@ final class SqlQueues implements Queues {
       batch.add(sql.get("forget_starts"), type.name(), now - period);
     }
     return starts;
-  }
-
-  /** See {@link JobStore#startLive}. */
-  Optional<Submission> startLive(WorkType type) {
-    Rules rules = latest.get(type);
-    if (rules != null && rules.startBudget().isPaused()) {
-      return Optional.of(
-          new Submission.NotAccepting(
-              "The queue of %s is paused, and a live job cannot wait. Retry later.".formatted(type),
-              JobQueueLimits.MIN_RETRY_AFTER));
-    }
-    if (rules == null
-        || rules.rate() == null
-        || StoreFailures.await(
-            database.writer().call(batch -> tryStart(batch, type)), WRITE_LIMIT)) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        new Submission.OverQuota(
-            "The queue of %s is at its rate limit, and a live job cannot wait. Retry later."
-                .formatted(type),
-            rules.growsIn()));
   }
 
   @Override

@@ -166,12 +166,8 @@ final class SqlScheduleStore implements ScheduleStore {
     return batch.execute(sql.get("record_job"), next, id.name(), id.client(), last, next) > 0;
   }
 
-  /**
-   * Writes as an erasure, because a replaced payload may have secrets that must not stay in
-   * SQLite's WAL.
-   */
   private void write(Write write) {
-    StoreFailures.await(database.writer().submitErasure(write, 0), WRITE_LIMIT);
+    StoreFailures.await(database.writer().submit(write), WRITE_LIMIT);
   }
 
   private <T> List<T> select(String statement, RowMapper<T> mapper, Object... values) {

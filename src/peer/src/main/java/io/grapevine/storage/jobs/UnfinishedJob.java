@@ -186,7 +186,7 @@ final class UnfinishedJob {
         parts.size(), starts, last.after(), next.toString(), last.result(), last.pause());
   }
 
-  /** Only an attempt that is still live will get its payload, so no other one counts. */
+  /** Only an attempt that is still open will get its payload, so no other one counts. */
   private int starts(List<Pending> parts) {
     Job after = parts.getLast().after();
     if (parts.stream().noneMatch(part -> part.event() instanceof JobEvent.Awarded)

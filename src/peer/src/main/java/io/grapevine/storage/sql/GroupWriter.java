@@ -8,13 +8,11 @@ import io.grapevine.storage.sql.Dialect.FailureKind;
 import io.grapevine.storage.sql.WriteQueue.Waiting;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
@@ -61,7 +59,6 @@ public final class GroupWriter implements AutoCloseable {
   public static final Duration LAZY = Duration.ofMillis(5);
 
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
-  private static final Duration ERASURE_DELAY = Duration.ofSeconds(3);
 
   /** A group that takes longer makes the store unhealthy. It still waits for its commit. */
   private static final Duration SLOW_COMMIT = Duration.ofSeconds(5);
@@ -88,7 +85,6 @@ public final class GroupWriter implements AutoCloseable {
   private final WriteQueue queue;
   private final Thread thread;
   private final List<Runnable> reconnectListeners = new CopyOnWriteArrayList<>();
-  private final AtomicBoolean isErasing = new AtomicBoolean();
   private final LongAdder groups = new LongAdder();
   private final LongAdder writes = new LongAdder();
   private final LongAdder commitNanos = new LongAdder();
@@ -104,7 +100,6 @@ public final class GroupWriter implements AutoCloseable {
   /** Absent while there is no connection. */
   private @Nullable WriteBatch batch;
 
-  private boolean mustEmptyLog;
   private boolean wasDisconnected;
   private long impatientUntil = System.nanoTime();
 
@@ -209,39 +204,6 @@ public final class GroupWriter implements AutoCloseable {
   }
 
   /**
-   * Submits a write that removes a secret. A few seconds later SQLite truncates its write-ahead
-   * log, which still holds the pages with the secret.
-   */
-  public CompletableFuture<Void> submitErasure(Write write, long bytes) {
-    return submit(write, bytes, LAZY)
-        .thenRun(
-            () -> {
-              if (dialect == Dialect.SQLITE && isErasing.compareAndSet(false, true)) {
-                CompletableFuture.delayedExecutor(ERASURE_DELAY.toSeconds(), TimeUnit.SECONDS)
-                    .execute(
-                        () -> {
-                          isErasing.set(false);
-                          var _ = submit(_ -> mustEmptyLog = true);
-                        });
-              }
-            });
-  }
-
-  /** Truncates SQLite's write-ahead log. A checkpoint cannot run inside a transaction. */
-  private void emptyLog() {
-    mustEmptyLog = false;
-    Connection connection = requireNonNull(batch).connection();
-    try (Statement statement = connection.createStatement()) {
-      connection.setAutoCommit(true);
-      statement.execute("PRAGMA wal_checkpoint(TRUNCATE)");
-      connection.setAutoCommit(false);
-    } catch (SQLException failed) {
-      LOG.debug("The write-ahead log could not be truncated", failed);
-      disconnect();
-    }
-  }
-
-  /**
    * Calls a listener on the writer's thread at the first commit after a connection was lost.
    * Commits may have been repeated meanwhile, or been lost in a fail-over of the server.
    */
@@ -321,9 +283,6 @@ public final class GroupWriter implements AutoCloseable {
     if (wasDisconnected) {
       wasDisconnected = false;
       reconnectListeners.forEach(Runnable::run);
-    }
-    if (mustEmptyLog) {
-      emptyLog();
     }
   }
 

@@ -231,8 +231,6 @@ public final class SqliteFile {
     config.setTransactionMode(SQLiteConfig.TransactionMode.IMMEDIATE);
     config.setBusyTimeout(BUSY_MILLIS);
     config.setJournalSizeLimit(WAL_BYTES_KEPT);
-    // FAST would leave the secrets of a payload in the pages that its row no longer needs.
-    config.setPragma(SQLiteConfig.Pragma.SECURE_DELETE, "ON");
     config.setCacheSize(-CACHE_KIBIBYTES);
     config.setTempStore(SQLiteConfig.TempStore.MEMORY);
     return config;

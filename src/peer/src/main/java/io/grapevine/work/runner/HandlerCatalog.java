@@ -7,9 +7,7 @@ import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.job.Content;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.job.selection.Requirements;
-import io.grapevine.work.BatchPlanner;
 import io.grapevine.work.PayloadInspector;
 import io.grapevine.work.WorkHandler;
 import java.time.Duration;
@@ -22,12 +20,16 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * All handlers of this peer by work type, with compiled schemas. An invalid handler fails the
  * peer's startup, rather than a client's request later. Immutable.
  */
 public final class HandlerCatalog implements WorkCatalog {
+  private static final Logger LOG = LoggerFactory.getLogger(HandlerCatalog.class);
+
   /**
    * Payloads from this size up are validated on a separate pool. Smaller ones take less than 1 ms.
    */
@@ -48,14 +50,17 @@ public final class HandlerCatalog implements WorkCatalog {
    */
   public HandlerCatalog(Collection<? extends WorkHandler> handlers) {
     for (WorkHandler handler : handlers) {
-      Entry entry = Entry.of(handler);
-      Entry earlier = entries.putIfAbsent(handler.type(), entry);
-      if (earlier != null) {
-        throw new IllegalArgumentException(
-            "two handlers do the work type %s: %s and %s"
-                .formatted(handler.type(), earlier.handler, handler));
-      }
+      entries.merge(handler.type(), Entry.of(handler), HandlerCatalog::chooseAmong);
     }
+  }
+
+  private static Entry chooseAmong(Entry first, Entry second) {
+    if (first.handler.isOfferedByDefault() == second.handler.isOfferedByDefault()) {
+      throw new IllegalArgumentException(
+          "two handlers do the work type %s: %s and %s"
+              .formatted(first.handler.type(), first.handler, second.handler));
+    }
+    return first.handler.isOfferedByDefault() ? first : second;
   }
 
   @Override
@@ -93,8 +98,7 @@ public final class HandlerCatalog implements WorkCatalog {
     return hasSecrets(type) ? SecretMembers.hidden(payload, secrets(type)) : payload;
   }
 
-  @Override
-  public boolean hasSecrets(WorkType type) {
+  private boolean hasSecrets(WorkType type) {
     return !secrets(type).isEmpty();
   }
 
@@ -108,10 +112,14 @@ public final class HandlerCatalog implements WorkCatalog {
   }
 
   @Override
-  public BatchPlan plan(WorkType type, Content items) {
-    return handler(type, BatchPlanner.class)
-        .<BatchPlan>map(planner -> new GuardedPlan(planner, items))
-        .orElse(BatchPlan.FIXED);
+  public String group(WorkType type, Content item) {
+    try {
+      return handler(type, PayloadInspector.class).map(handler -> handler.group(item)).orElse("");
+    } catch (RuntimeException | LinkageError defect) {
+      // The item still has to run, or its batch would never end.
+      LOG.debug("The handler of {} has failed to name the group of an item", type, defect);
+      return "";
+    }
   }
 
   @Override

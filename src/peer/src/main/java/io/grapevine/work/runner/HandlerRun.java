@@ -7,14 +7,10 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.Progress;
 import io.grapevine.job.TraceParent;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.data.Bytes;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEffect.StartRun;
-import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,7 +18,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,7 +41,6 @@ final class HandlerRun {
   private final long limitNanos;
   private final long startedNanos = System.nanoTime();
   private final CountDownLatch reported = new CountDownLatch(1);
-  private final AtomicLong sent = new AtomicLong();
   private volatile Optional<TraceParent> trace = Optional.empty();
 
   private final List<Future<?>> scheduled = new ArrayList<>();
@@ -106,30 +100,6 @@ final class HandlerRun {
     return Duration.ofNanos(Math.max(0, limitNanos - elapsed().toNanos()));
   }
 
-  boolean isLive() {
-    return listener.isLive(assignment);
-  }
-
-  /** Sends live output. Waits while the client reads slowly. */
-  void send(String mediaType, byte[] source, int start, int end) throws IOException {
-    try {
-      for (int from = start; from < end; from += RunListener.MAX_PIECE) {
-        byte[] piece =
-            Arrays.copyOfRange(source, from, Math.min(end, from + RunListener.MAX_PIECE));
-        sent.addAndGet(piece.length);
-        listener.written(assignment, mediaType, Bytes.wrap(piece));
-      }
-    } catch (InterruptedException stopped) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("the run was stopped");
-    }
-  }
-
-  /** The number of bytes of live output sent so far. */
-  long sent() {
-    return sent.get();
-  }
-
   Duration elapsed() {
     return Duration.ofNanos(Math.max(0, System.nanoTime() - startedNanos));
   }
@@ -178,17 +148,11 @@ final class HandlerRun {
     return true;
   }
 
-  /**
-   * Like {@link #stop}, but a handler that then returns normally has succeeded. The output of a
-   * live job is cut off.
-   */
-  boolean timeOut(RunResult reason) {
-    boolean mayFinish = !isLive();
-    synchronized (this) {
-      boolean isFirst = !hasReturned && !isCancelled() && stop(reason);
-      isOverdue |= isFirst && mayFinish;
-      return isFirst;
-    }
+  /** Like {@link #stop}, but a handler that then returns normally has succeeded. */
+  synchronized boolean timeOut(RunResult reason) {
+    boolean isFirst = !hasReturned && !isCancelled() && stop(reason);
+    isOverdue |= isFirst;
+    return isFirst;
   }
 
   /**

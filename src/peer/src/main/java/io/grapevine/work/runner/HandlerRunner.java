@@ -7,7 +7,6 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.message.Subtype;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.work.ReadinessReporter;
@@ -182,17 +181,6 @@ public final class HandlerRunner implements JobRunner {
         grace);
   }
 
-  @Override
-  public List<Subtype> subtypes() {
-    return offDuty().isPresent()
-        ? List.of()
-        : concurrency.keySet().stream()
-            .flatMap(type -> catalog.handler(type, ReadinessReporter.class).stream())
-            .flatMap(handler -> handler.subtypes().stream())
-            .limit(Subtype.MAX_COUNT)
-            .toList();
-  }
-
   /** Runs in progress. */
   int running() {
     return runs.size();
@@ -309,7 +297,7 @@ public final class HandlerRunner implements JobRunner {
   private RunResult guarded(HandlerRun run, Callable<WorkResult> work) {
     try {
       WorkResult result = work.call();
-      long size = result.content().size() + run.sent();
+      long size = result.content().size();
       return new RunResult.Completed(
           result.content(), new Usage(run.elapsed(), run.payload().size(), size));
     } catch (WorkFailedException failure) {

@@ -99,14 +99,11 @@ final class RunContext implements WorkContext, AutoCloseable {
 
   @Override
   public OutputStream output(String mediaType) {
-    if (run.sent() > 0) {
-      throw new IllegalStateException("this output cannot begin again");
-    }
     if (output != null) {
       output.kept.discard();
     }
-    output = new Output(mediaType);
-    return output;
+    output = new Output(mediaType, spool.writer());
+    return output.kept;
   }
 
   @Override
@@ -118,7 +115,7 @@ final class RunContext implements WorkContext, AutoCloseable {
   public WorkResult resultFrom(Path file, String mediaType)
       throws IOException, InterruptedException {
     Optional<Bytes> adopted =
-        Files.size(file) > Bytes.MAX_PIECE && !run.isLive() ? spool.adopt(file) : Optional.empty();
+        Files.size(file) > Bytes.MAX_PIECE ? spool.adopt(file) : Optional.empty();
     return adopted.isPresent()
         ? new WorkResult(digested(mediaType, adopted.get()))
         : WorkContext.super.resultFrom(file, mediaType);
@@ -172,7 +169,7 @@ final class RunContext implements WorkContext, AutoCloseable {
    * unless the handler returned other content instead.
    */
   Content result(Content returned) throws IOException, InterruptedException {
-    if (output != null && (returned.size() == 0 || run.sent() > 0)) {
+    if (output != null && returned.size() == 0) {
       return digested(output.mediaType, output.kept.finish());
     }
     return returned.bytes().heapSize() > Bytes.MAX_PIECE
@@ -204,31 +201,6 @@ final class RunContext implements WorkContext, AutoCloseable {
     }
   }
 
-  /**
-   * Sends live output to the client at once, and buffers other output as the result. Not
-   * thread-safe.
-   */
-  private final class Output extends OutputStream {
-    private final boolean isLive = run.isLive();
-    private final Spool.Writer kept = spool.writer();
-    private final String mediaType;
-
-    Output(String mediaType) {
-      this.mediaType = mediaType;
-    }
-
-    @Override
-    public void write(int next) throws IOException {
-      write(new byte[] {(byte) next});
-    }
-
-    @Override
-    public void write(byte[] source, int offset, int length) throws IOException {
-      if (isLive) {
-        run.send(mediaType, source, offset, offset + length);
-      } else {
-        kept.write(source, offset, length);
-      }
-    }
-  }
+  /** The result that the handler writes. */
+  private record Output(String mediaType, Spool.Writer kept) {}
 }

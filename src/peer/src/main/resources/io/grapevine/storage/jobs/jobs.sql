@@ -18,11 +18,11 @@ version <= 1
 -- name: insert_job
 -- It affects a row also when a commit is repeated, but not when the id belongs to another submission.
 INSERT INTO jobs (
-  id, owner, client, type, status, worker, batch, parent, submitted_at, content_size, secrets,
+  id, owner, client, type, status, worker, batch, parent, submitted_at, content_size,
   waits_for, lane, due_at, timeout, expires_at, wake_at, concurrency_key, concurrency_limit, awaited, payload_from,
   version, history)
 SELECT * FROM ${rows
-  id bytea, owner text, client text, type text, status text, worker text, batch bytea, parent bytea, submitted_at bigint, content_size bigint, secrets text,
+  id bytea, owner text, client text, type text, status text, worker text, batch bytea, parent bytea, submitted_at bigint, content_size bigint,
   waits_for text, lane bigint, due_at bigint, timeout bigint, expires_at bigint, wake_at bigint, concurrency_key text,
   concurrency_limit integer, awaited integer, payload_from bytea, version integer, history text}
 WHERE TRUE
@@ -32,9 +32,6 @@ ON CONFLICT (id) DO UPDATE SET version = jobs.version WHERE jobs.submitted_at = 
 INSERT INTO submissions (job, submission, payload_type, payload_digest, payload, payload_large)
 SELECT * FROM ${rows job bytea, submission text, payload_type text, payload_digest bytea, payload bytea, payload_large bytea}
 WHERE TRUE ON CONFLICT DO NOTHING
-
--- name: replace_payload
-UPDATE submissions SET payload_type = ?, payload_digest = ?, payload = ?, payload_large = ? WHERE job = ?
 
 -- name: insert_key
 -- All requesters take keys in the same order, so they cannot deadlock.
@@ -371,7 +368,7 @@ SELECT id FROM jobs WHERE id ${anyOf} AND finished_at IS NOT NULL AND parent IS 
 -- name: next_payloads
 -- The oldest successes that still have a large payload. The condition is that of the index jobs_with_payload.
 SELECT id, client, payload_size FROM jobs WHERE outcome = 'SUCCEEDED' AND payload_size > 4096 AND parent IS NULL
-  AND (content_size <= ? OR finished_at < ?) AND coalesce(secrets, '') <> 'STORED' ORDER BY finished_at LIMIT ? ${skipLocked}
+  AND (content_size <= ? OR finished_at < ?) ORDER BY finished_at LIMIT ? ${skipLocked}
 
 -- name: drop_payloads
 UPDATE submissions SET payload_type = NULL, payload_large = NULL, payload = ? WHERE job ${anyOf}

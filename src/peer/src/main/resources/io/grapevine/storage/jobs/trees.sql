@@ -36,8 +36,8 @@ UPDATE jobs SET owner = ?, waits_for = NULL WHERE id = ?
 UPDATE jobs SET content_size = content_size + ? WHERE id = ?
 
 -- name: insert_child
-INSERT INTO children (parent, place, job, distance, name)
-SELECT * FROM ${rows parent bytea, place integer, job bytea, distance integer, name text}
+INSERT INTO children (parent, place, job)
+SELECT * FROM ${rows parent bytea, place integer, job bytea}
 
 -- name: adopt_children
 UPDATE jobs SET parent = ?, counted = NULL WHERE id ${anyOf}
@@ -48,8 +48,7 @@ SELECT job FROM children WHERE parent = ? AND place > ? AND place <= ? ORDER BY 
 -- name: uncounted_children
 WITH next AS MATERIALIZED (
   SELECT id, parent, outcome, content_size FROM jobs WHERE parent = ? AND counted IS NULL AND outcome IS NOT NULL LIMIT ?)
-SELECT id, outcome, content_size, (SELECT place FROM children WHERE parent = next.parent AND job = id) AS place,
-  (SELECT distance FROM children WHERE parent = next.parent AND job = id), (SELECT name FROM children WHERE parent = next.parent AND job = id)
+SELECT id, outcome, content_size, (SELECT place FROM children WHERE parent = next.parent AND job = id) AS place
 FROM next ORDER BY place
 
 -- name: mark_counted
@@ -62,7 +61,7 @@ WHERE children.parent ${equals given.parent} AND children.place ${equals given.p
 -- name: select_ended
 -- Only a small result comes with its row, so that a page of them fits into memory.
 SELECT result_type, result_digest, CASE WHEN length(result) <= 4096 THEN result END, result_large,
-  (SELECT size FROM large_contents WHERE large_contents.id = result_large), job, place, ended, name, outcome = 'SUCCEEDED'
+  (SELECT size FROM large_contents WHERE large_contents.id = result_large), job, place, ended, outcome = 'SUCCEEDED'
 FROM children LEFT JOIN jobs ON id ${equals children.job} WHERE children.parent = ?
 
 -- name: ended_by_sequence
@@ -84,13 +83,6 @@ FROM (SELECT parent, place FROM children WHERE parent = ? AND ended = 0 ORDER BY
 SELECT state, (SELECT count(*) FROM jobs WHERE outcome IS NULL AND owner > '' AND parent = job AND status IN ('DIALING', 'RUNNING'))
 FROM fan_outs WHERE job = ?
 
--- name: seen_keys
-${forEach parent bytea, name bytea}
-SELECT name FROM seen_keys WHERE parent = given.parent AND name = given.name LIMIT 1
-
--- name: insert_seen_key
-INSERT INTO seen_keys (parent, name) SELECT * FROM ${rows parent bytea, name bytea} WHERE TRUE ON CONFLICT DO NOTHING
-
 -- name: next_to_delete
 -- A child that a retry has adopted belongs to that retry.
 SELECT job, (SELECT jobs.parent FROM jobs WHERE id = job) = children.parent FROM children WHERE parent = ? ORDER BY place LIMIT ?
@@ -98,9 +90,6 @@ SELECT job, (SELECT jobs.parent FROM jobs WHERE id = job) = children.parent FROM
 -- name: delete_children
 DELETE FROM children WHERE parent = ? AND job ${anyOf}
   AND place <= (SELECT max(place) FROM (SELECT place FROM children WHERE parent = ? ORDER BY place LIMIT ?) portion)
-
--- name: delete_seen_keys
-DELETE FROM seen_keys WHERE parent = ? AND name ${in SELECT name FROM seen_keys WHERE parent = ? ORDER BY name LIMIT 1000}
 
 -- name: delete_fan_out
 DELETE FROM fan_outs WHERE job = ?

@@ -44,7 +44,6 @@ CREATE TABLE jobs (
   finished_at  BIGINT,
   content_size BIGINT   NOT NULL, -- bytes of payload and result
   payload_size BIGINT,            -- the payload's part of that once the job is over, until retention drops the payload
-  secrets      TEXT,              -- STORED while the payload may have secrets, ERASED if it had some
   retried_by   ${bytes},          -- the job that repeats this one
   payload_from ${bytes},          -- the job whose result becomes its payload
   cancellation TEXT,              -- why it has to end; no award is stored once this is set
@@ -98,7 +97,6 @@ CREATE INDEX jobs_by_key ON jobs (concurrency_key, holds_key, coalesce(waits_for
 CREATE INDEX jobs_cancelled ON jobs (coalesce(owner, ''), submitted_at) WHERE cancellation IS NOT NULL AND outcome IS NULL;
 CREATE INDEX jobs_chained ON jobs (payload_from) WHERE payload_from IS NOT NULL AND outcome IS NULL;
 CREATE INDEX jobs_awaited ON jobs (awaited) WHERE awaited = 1 AND outcome IS NOT NULL;
-CREATE INDEX jobs_to_erase ON jobs (type) WHERE secrets = 'STORED' AND outcome IS NOT NULL;
 
 -- Parents: see docs/develop/children.md. The list of one is its payload if it is a batch, and else stands in for its result.
 CREATE TABLE fan_outs (
@@ -122,20 +120,11 @@ CREATE TABLE children (
   parent   ${bytes} NOT NULL,
   place    INTEGER  NOT NULL, -- counts from 1
   job      ${bytes} NOT NULL,
-  ended    INTEGER  NOT NULL DEFAULT 0, -- its place in the order of the ends; -1 if the results leave it out
-  distance INTEGER  NOT NULL, -- in a crawl, the links between a start page and this one
-  name     TEXT,              -- in a crawl, its URL
+  ended    INTEGER  NOT NULL DEFAULT 0, -- its place in the order of the ends; -1 for a last step
   PRIMARY KEY (parent, place)
 ) ${clustered};
 CREATE UNIQUE INDEX children_by_job ON children (parent, job);
 CREATE INDEX children_by_end ON children (parent, ended, place);
-
--- The URLs that a crawl has seen.
-CREATE TABLE seen_keys (
-  parent ${bytes} NOT NULL,
-  name   ${bytes} NOT NULL, -- a SHA-256
-  PRIMARY KEY (parent, name)
-) ${clustered};
 
 -- The jobs and batches that a scheduled job still waits for.
 CREATE TABLE job_predecessors (
@@ -371,7 +360,7 @@ CREATE TABLE ledger_totals (
   PRIMARY KEY (role, peer)
 );
 
--- Names and usage ----------------------------------------------------------------------------------------------------
+-- Names --------------------------------------------------------------------------------------------------------------
 
 -- The names that peers give themselves. They are for people to read, and prove nothing.
 CREATE TABLE peer_names (

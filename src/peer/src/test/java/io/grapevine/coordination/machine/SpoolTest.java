@@ -117,9 +117,8 @@ class SpoolTest {
   void fileOfAJobStaysWhileTheJobIsThereOrTheFileIsRead() throws IOException {
     Spool spool = new Spool(folder);
     Bytes bytes;
-    try (Spool.Scope scope = spool.open()) {
+    try (Spool.Scope scope = spool.of(JobSamples.job(1))) {
       bytes = scope.read(new ByteArrayInputStream(new byte[2 * PIECE]), 2 * PIECE);
-      scope.passTo(JobSamples.job(1));
     }
 
     IntStream.range(0, 9).forEach(_ -> spool.sweep(JobSamples.job(1)::equals));

@@ -37,13 +37,7 @@ class AnnouncerTest {
         new Announcer(
             () ->
                 JobSamples.announcement(
-                    CoordinationSamples.SELF,
-                    "",
-                    new TreeSet<>(),
-                    null,
-                    "1",
-                    List.of(),
-                    Attributes.NONE),
+                    CoordinationSamples.SELF, "", new TreeSet<>(), null, "1", Attributes.NONE),
             announced -> {},
             CoordinationSamples.T0);
     for (int second : new int[] {0, 1, 3}) {
@@ -86,7 +80,6 @@ class AnnouncerTest {
                     new TreeSet<>(),
                     null,
                     "1",
-                    List.of(),
                     Attributes.NONE,
                     intervalAt.apply(second[0]),
                     Duration.ZERO,
@@ -110,7 +103,7 @@ class AnnouncerTest {
         new Announcer(
             () ->
                 JobSamples.announcement(
-                    CoordinationSamples.SELF, "", types, null, "1", List.of(), Attributes.NONE),
+                    CoordinationSamples.SELF, "", types, null, "1", Attributes.NONE),
             announced -> seconds.add(Duration.between(CoordinationSamples.T0, now[0]).toSeconds()),
             CoordinationSamples.T0);
     while (now[0].isBefore(CoordinationSamples.T0.plusSeconds(35))) {

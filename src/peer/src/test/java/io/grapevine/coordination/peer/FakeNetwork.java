@@ -4,7 +4,6 @@ import io.grapevine.coordination.JobNetwork;
 import io.grapevine.coordination.NetworkEvents;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEffect;
@@ -27,9 +26,6 @@ final class FakeNetwork implements JobNetwork {
   private final List<Object> sent = new CopyOnWriteArrayList<>();
   private volatile @Nullable NetworkEvents events;
   private volatile Consumer<Object> onSend = sending -> {};
-
-  /** Whether clients read the output of this worker's attempts. */
-  volatile boolean live;
 
   /** Called at the start, when the loop of the peer does not run yet. */
   volatile Consumer<NetworkEvents> onStart = _ -> {};
@@ -113,16 +109,6 @@ final class FakeNetwork implements JobNetwork {
       case WorkerEffect.SendHeartbeat _, WorkerEffect.CheckAttempt _ -> {}
       default -> record(effect);
     }
-  }
-
-  @Override
-  public boolean isLive(Assignment assignment) {
-    return live;
-  }
-
-  @Override
-  public void sendOutput(Assignment assignment, String mediaType, Bytes piece) {
-    throw new IllegalStateException("no attempt is live");
   }
 
   /** The peer's timer may fire after the close, and a real network sends nothing then either. */

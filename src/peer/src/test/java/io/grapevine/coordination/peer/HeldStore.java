@@ -217,11 +217,6 @@ final class HeldStore implements StubJobStore {
   }
 
   @Override
-  public Optional<JobId> jobOf(Key key) {
-    return kept.jobOf(key);
-  }
-
-  @Override
   public Optional<Submission> recall(Key key, Function<JobId, JobSpec> request) {
     return kept.recall(key, request);
   }

@@ -53,8 +53,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
 @Execution(ExecutionMode.CONCURRENT)
@@ -112,17 +110,15 @@ class PeerCoordinationWorkerTest {
     assertThat(bench.runner.stopped()).isEqualTo(first);
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void resultOfALiveJobIsOnNoDisk(boolean live) throws Exception {
+  @Test
+  void unacknowledgedResultIsStored() throws Exception {
     ResultStore store = new FakeResultStore();
     bench.close();
     bench = new PeerFixture(PeerFixture.bounds(1, Duration.ZERO), setup -> setup.results(store));
-    bench.network.live = live;
     startRun().complete(content("done"));
     bench.network.sent(WorkerEffect.SendResult.class);
     bench.close();
-    assertThat(store.recall().join()).hasSize(live ? 0 : 1);
+    assertThat(store.recall().join()).hasSize(1);
   }
 
   @Test
@@ -223,13 +219,7 @@ class PeerCoordinationWorkerTest {
         .events()
         .announcementHeard(
             JobSamples.announcement(
-                peer(9),
-                "",
-                announcement.workTypes(),
-                announcement.load(),
-                "1",
-                List.of(),
-                Attributes.NONE));
+                peer(9), "", announcement.workTypes(), announcement.load(), "1", Attributes.NONE));
     assertThat(bench.peer.workers())
         .extracting(KnownPeer::self)
         .containsExactlyInAnyOrder(true, false);

@@ -123,7 +123,6 @@ class PeerDirectoryTest {
         new TreeSet<>(Set.of(ECHO)),
         null,
         "1",
-        List.of(),
         Attributes.NONE,
         interval,
         Duration.ZERO,
@@ -137,8 +136,7 @@ class PeerDirectoryTest {
   }
 
   private static Announcement announcement(int number) {
-    return JobSamples.announcement(
-        peer(number), "", new TreeSet<>(), null, "1", List.of(), Attributes.NONE);
+    return JobSamples.announcement(peer(number), "", new TreeSet<>(), null, "1", Attributes.NONE);
   }
 
   private static List<PeerId> peers(PeerDirectory directory, int second) {

@@ -10,7 +10,6 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -143,11 +142,10 @@ class RequestRulesTest {
   }
 
   @Test
-  void defaultTimeoutIsTheLongestForABatchAndAMinuteForALiveJob() {
+  void defaultTimeoutIsTheLongestForABatch() {
     Content items = Content.of(ListTypes.ITEMS, "1\n".getBytes(UTF_8));
     JobRequest batch = new JobRequest(JobSamples.ECHO, items, JobOptions.DEFAULTS, "", null);
     assertThat(admission.spec(batch, JobSamples.job(1)).timeout()).isEqualTo(CONFIG.maxTimeout());
-    assertThat(spec(JobOptions.builder().delivery(Delivery.LIVE)).timeout()).hasMinutes(1);
   }
 
   @Test
@@ -167,7 +165,7 @@ class RequestRulesTest {
     Duration day = Duration.ofDays(1);
     assertThat(error(JobOptions.builder().delay(day).runAt(T0), 1)).startsWith("delay must ");
     assertThat(error(JobOptions.builder().runAt(Instant.MAX), 1)).startsWith("runAt must ");
-    assertThat(error(JobOptions.builder().delay(day).delivery(Delivery.LIVE), 1))
+    assertThat(error(JobOptions.builder().delay(day.multipliedBy(4_000)), 1))
         .startsWith("delay must ");
     assertThat(error(JobOptions.builder().backoff(new BackoffPolicy(day, day)), 1))
         .startsWith("backoff must ");

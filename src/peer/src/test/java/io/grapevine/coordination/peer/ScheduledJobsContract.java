@@ -19,7 +19,6 @@ import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.Retries;
 import io.grapevine.coordination.Schedule;
-import io.grapevine.coordination.ScheduleGuard;
 import io.grapevine.coordination.ScheduleService;
 import io.grapevine.coordination.StoreLimits;
 import io.grapevine.coordination.StoredQueue.Reason;
@@ -689,8 +688,6 @@ abstract class ScheduledJobsContract {
     requester.succeed(running);
     restart();
     assertStarts(0);
-    assertThat(requester.peer.submit(mail(JobOptions.builder().delivery(Delivery.LIVE))))
-        .isInstanceOf(Submission.NotAccepting.class);
 
     queues().setPaused(MAIL, false);
     requester.succeed(job);
@@ -804,8 +801,6 @@ abstract class ScheduledJobsContract {
     restart();
     clock.jump(MINUTE.multipliedBy(5));
     assertStarts(0);
-    assertThat(requester.peer.submit(mail(JobOptions.builder().delivery(Delivery.LIVE))))
-        .isInstanceOf(Submission.OverQuota.class);
     clock.jump(HOUR);
     requester.dial(job, 2);
   }
@@ -988,8 +983,7 @@ abstract class ScheduledJobsContract {
 
   private JobId retry(JobId dead) throws Retries.NotRetriedException {
     var _ =
-        new Retries(requester.peer, requester.store)
-            .retry(job(dead), JobOptions.DEFAULTS, requester.peer::submit);
+        new Retries(requester.store).retry(job(dead), JobOptions.DEFAULTS, requester.peer::submit);
     return requester.store.retriedBy(dead).orElseThrow();
   }
 
@@ -1166,7 +1160,7 @@ abstract class ScheduledJobsContract {
               bounds,
               setup -> setup.store(store).clock(clock.monotonic()).random(new SecureRandom()));
       peer = fixture.peer;
-      storageOf(store).startParentWatch(peer.childPolicy(ScheduleGuard.NONE), PeerSettings.spool());
+      storageOf(store).startParentWatch(peer.childPolicy(), PeerSettings.spool());
       schedules = new Schedules(storageOf(store).schedules(), peer, clock);
     }
 

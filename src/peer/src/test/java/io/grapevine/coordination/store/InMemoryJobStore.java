@@ -214,11 +214,6 @@ public final class InMemoryJobStore implements StubJobStore {
   }
 
   @Override
-  public synchronized Optional<JobId> jobOf(Key key) {
-    return Optional.ofNullable(keys.get(key.value())).map(KeyUse::job);
-  }
-
-  @Override
   public synchronized Optional<Submission> recall(Key key, Function<JobId, JobSpec> request) {
     KeyUse use = keys.get(key.value());
     JobInMemory file = use == null ? null : files.get(use.job());

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;
-import io.grapevine.job.message.Subtype;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.libp2p.fuzz.TestKeys;
 import io.grapevine.libp2p.identity.KeyPair;
@@ -14,9 +13,10 @@ import io.grapevine.libp2p.identity.PeerRecord;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.testing.JobSamples;
-import java.util.Collections;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
@@ -25,8 +25,7 @@ class AnnouncementCodecTest {
   private static final KeyPair AUTHOR = TestKeys.pair(1);
   private static final KeyPair OTHER = TestKeys.pair(2);
   private static final Announcement SAID =
-      JobSamples.announcement(
-          AUTHOR.peerId(), "", new TreeSet<>(), null, "1", List.of(), Attributes.NONE);
+      JobSamples.announcement(AUTHOR.peerId(), "", new TreeSet<>(), null, "1", Attributes.NONE);
 
   private static PeerRecord origin(KeyPair of) throws MalformedException {
     return new PeerRecord(of.peerId(), 7, List.of(Multiaddr.parse("/ip4/198.51.100.7/tcp/1")));
@@ -43,18 +42,33 @@ class AnnouncementCodecTest {
   }
 
   @Test
-  void subtypesArriveAsFarAsTheyFit() throws Exception {
-    Subtype subtype =
-        new Subtype(
-            new WorkType("print"), "n".repeat(200), Attributes.of(Map.of("tray", "t".repeat(200))));
-    List<Subtype> subtypes = Collections.nCopies(Subtype.MAX_COUNT, subtype);
+  void obstaclesArriveAsFarAsTheyFit() throws Exception {
+    Map<String, String> attributes = new TreeMap<>();
+    Map<WorkType, String> obstacles = new TreeMap<>();
+    for (int i = 0; i < Attributes.MAX_COUNT; i++) {
+      attributes.put("a".repeat(60) + i, "v".repeat(Attributes.MAX_VALUE_LENGTH));
+      obstacles.put(new WorkType("t".repeat(60) + i), "o".repeat(200));
+    }
     Announcement said =
-        JobSamples.announcement(
-            AUTHOR.peerId(), "", new TreeSet<>(), null, "1", subtypes, Attributes.NONE);
+        new Announcement(
+            AUTHOR.peerId(),
+            "",
+            new TreeSet<>(),
+            null,
+            "1",
+            Attributes.of(attributes),
+            Announcement.MIN_INTERVAL,
+            Duration.ZERO,
+            List.of(),
+            obstacles);
+
     byte[] message = AnnouncementCodec.encode(said, new byte[0]);
-    assertThat(AnnouncementCodec.decode(message, AUTHOR.peerId()).announcement().subtypes())
-        .hasSize(38)
-        .containsOnly(subtype);
+
+    assertThat(message.length)
+        .isBetween(AnnouncementCodec.MAX_BYTES - 400, AnnouncementCodec.MAX_BYTES);
+    Announcement heard = AnnouncementCodec.decode(message, AUTHOR.peerId()).announcement();
+    assertThat(heard.attributes()).isEqualTo(said.attributes());
+    assertThat(obstacles).containsAllEntriesOf(heard.obstacles()).isNotEqualTo(heard.obstacles());
   }
 
   @Test

@@ -33,7 +33,6 @@ import io.grapevine.job.message.Bid;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.job.message.Offer;
 import io.grapevine.job.message.Sample;
-import io.grapevine.job.message.Subtype;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Load;
 import io.grapevine.job.selection.ReservationId;
@@ -200,7 +199,6 @@ class ProtocolVectorsTest {
             DIGEST_KEY,
             Duration.ofMinutes(1),
             Duration.ofSeconds(5),
-            false,
             0,
             "alice",
             false,
@@ -217,7 +215,6 @@ class ProtocolVectorsTest {
         "log",
         new WorkMessage.Log(new LogPiece(6, Bytes.wrap("hello\n".getBytes(UTF_8)))),
         new byte[0]);
-    work("output", new WorkMessage.Output(PAYLOAD.mediaType(), PAYLOAD.bytes()), new byte[0]);
     Receipt receipt = receipt(requester, worker);
     var result = new WorkMessage.Result(PAYLOAD.mediaType(), PAYLOAD.size(), SLOT_TIME);
     stream("result", frame(receipt.envelope(), result), content);
@@ -272,7 +269,6 @@ class ProtocolVectorsTest {
             new TreeSet<>(Set.of(TYPE)),
             new Load(0, 2, 4, 0.25, 0.5),
             "0.1.0",
-            List.of(new Subtype(TYPE, "loud", attributes)),
             attributes,
             Duration.ofSeconds(20),
             Duration.ofMinutes(1),

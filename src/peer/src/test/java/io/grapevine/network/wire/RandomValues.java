@@ -175,7 +175,7 @@ public final class RandomValues {
   }
 
   WorkMessage workMessage() {
-    return switch (random.nextInt(13)) {
+    return switch (random.nextInt(12)) {
       case 0 -> award();
       case 1 -> new WorkMessage.Confirmation(random.nextBoolean(), random.nextLong(1L << 33));
       case 2 -> new WorkMessage.Decline(constant(DeclineReason.class), text(200));
@@ -188,14 +188,13 @@ public final class RandomValues {
               "application/json", random.nextLong(Long.MAX_VALUE), zeroOr(duration()));
       case 6 -> new WorkMessage.WorkFailure(failure(), random.nextBoolean(), zeroOr(duration()));
       case 7 -> new WorkMessage.Acknowledgement();
-      case 8 -> new WorkMessage.Output("text/plain", Bytes.wrap(digest().toBytes()));
+      case 8 -> new WorkMessage.LargeResult(zeroOr(duration()));
       case 9 ->
           new WorkMessage.Log(
               new LogPiece(
                   random.nextLong(Digest.SIZE_BYTES, Long.MAX_VALUE),
                   Bytes.wrap(digest().toBytes())));
       case 10 -> new WorkMessage.Reset();
-      case 11 -> new WorkMessage.LargeResult(zeroOr(duration()));
       default -> new WorkMessage.Cancel(text(200));
     };
   }
@@ -258,7 +257,6 @@ public final class RandomValues {
         types,
         load,
         text(64),
-        List.of(),
         attributes(),
         Duration.ofSeconds(random.nextInt(10, 1_800)),
         Duration.ofHours(types.isEmpty() ? 2 : 0),
@@ -277,7 +275,6 @@ public final class RandomValues {
         Bytes.wrap(digest().toBytes()),
         duration(),
         duration(),
-        random.nextBoolean(),
         random.nextInt(Offer.MAX_JOBS + 1),
         random.nextBoolean() ? null : ascii(1, 128),
         random.nextBoolean(),

@@ -12,7 +12,6 @@ import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.Retries;
-import io.grapevine.coordination.ScheduleGuard;
 import io.grapevine.coordination.StoreLimits;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
@@ -31,8 +30,6 @@ import io.grapevine.job.ListTypes;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Priority;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.batch.BatchPlan;
-import io.grapevine.job.batch.LeftOut;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
@@ -47,10 +44,10 @@ import io.grapevine.storage.sql.Write;
 import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
-import io.grapevine.work.BatchPlanner;
 import io.grapevine.work.PayloadInspector;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkFailedException;
+import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
 import java.io.IOException;
@@ -60,15 +57,14 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -79,6 +75,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Jobs with children, on a real peer that does its own jobs. The type {@code split} returns its
@@ -98,6 +95,10 @@ abstract class JobTreesContract {
       new HandlerCatalog(List.of(new Handler(SPLIT), new Handler(ECHO), new Login()));
   private final List<String> runs = new CopyOnWriteArrayList<>();
   private final Set<String> failing = ConcurrentHashMap.newKeySet();
+
+  /** Each login at the site {@code slow} waits for a permit. */
+  private final Semaphore slowSite = new Semaphore(0);
+
   private KeyPair identity = KeyPair.generate(new SecureRandom());
   private CoordinationConfig bounds = PeerSettings.coordination();
   private Database database;
@@ -115,8 +116,7 @@ abstract class JobTreesContract {
             identity.peerId(),
             JobStores.config(Duration.ofDays(1), 1_000, 1 << 28, PATIENCE),
             InstantSource.system());
-    storageOf(store).eraseSecrets(catalog);
-    Map<WorkType, Integer> slots = Map.of(SPLIT, 1, ECHO, 8, LOGIN, 1);
+    Map<WorkType, Integer> slots = Map.of(SPLIT, 1, ECHO, 8, LOGIN, 8);
     peer =
         TestPeer.of(
             () -> Networks.own(identity),
@@ -146,7 +146,7 @@ abstract class JobTreesContract {
 
     assertResult(parent, "{'all':[0,[1,2]],'a':1}");
     assertThat(peer.counts(parent))
-        .isEqualTo(new JobTrees.Counts(2, 0, 2, 0, children(parent).getLast().id(), List.of()));
+        .isEqualTo(new JobTrees.Counts(2, 0, 2, 0, children(parent).getLast().id()));
     assertThat(store.list(StoredJobs.query(new JobQuery.Scope.Jobs())).jobs())
         .extracting(Job::id)
         .containsExactly(parent);
@@ -244,7 +244,6 @@ abstract class JobTreesContract {
             "{'callback':'http://a/'}",
             "{'\\u0000\\ud800':1}",
             "{'type':'login','payload':7}",
-            "{'type':'forbidden'}",
             "{'maxAttempts':0}",
             "{'maxAttempts':1000000}",
             "{'timeout':'P999999999D'}",
@@ -264,8 +263,7 @@ abstract class JobTreesContract {
   @Test
   void limitOnJobsCountsTheWholeTree() {
     tend();
-    assertRefused(
-        split(nested(UNSERVED.repeat(BatchPlan.Growth.MAX_ITEMS))), "at most 100000 jobs");
+    assertRefused(split(nested(UNSERVED.repeat(JobTrees.MAX_JOBS))), "at most 100000 jobs");
     assertThat(rows("jobs")).isEqualTo(2);
   }
 
@@ -435,20 +433,24 @@ abstract class JobTreesContract {
   }
 
   @Test
-  void batchGrowsByEachKeyOnceAlthoughEveryCommitEndsItsTurn() {
-    JobId batch = batch("\"a\"\n", JobOptions.builder());
-    await(
-        () -> {
-          commitOnce(batch);
-          return peer.counts(batch).succeeded() == 3;
-        });
+  void batchRunsFourItemsOfAGroupAtOnceAndLetsOtherGroupsPass() {
     tend();
+    JobId batch = submitLogin(ListTypes.ITEMS, "{'site':'slow'}\n".repeat(6) + "{'site':'fast'}\n");
+    await(() -> peer.counts(batch).succeeded() == 1 && slowSite.getQueueLength() >= 4);
+    assertThat(children(batch)).filteredOn(item -> item.attempts().isEmpty()).hasSize(2);
 
-    assertResult(batch, "['a','aa','aaa']");
-    assertThat(peer.counts(batch).leftOut())
-        .containsExactly(new LeftOut(LeftOut.MAX_DEPTH, 1, "\"aaaa\""));
-    assertThat(peer.coordination.delete(List.of(batch))).containsExactly(batch);
-    awaitEmptyStore();
+    slowSite.release();
+    await(() -> peer.counts(batch).succeeded() == 2 && slowSite.getQueueLength() >= 4);
+    assertThat(children(batch)).filteredOn(item -> item.attempts().isEmpty()).hasSize(1);
+
+    slowSite.release(5);
+    assertThat(ended(batch).failure()).isNull();
+  }
+
+  @Test
+  void batchRunsAnItemWhoseInspectorCannotNameItsGroup() {
+    tend();
+    assertResult(submitLogin(ListTypes.ITEMS, "{'password':'without a site'}\n"), "[true]");
   }
 
   @Test
@@ -514,21 +516,38 @@ abstract class JobTreesContract {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {Content.JSON, ListTypes.ITEMS})
+  void retryRunsWithTheSecretsThatClientsSeeMasked(String mediaType) throws Exception {
+    tend();
+    String login = "{\"site\":\"a\",\"password\":\"hush\"}";
+    failing.add(login);
+    JobId dead = submitLogin(mediaType, login);
+    ended(dead);
+    restart();
+    tend();
+
+    JobId retry = mend(dead, JobOptions.DEFAULTS);
+
+    assertThat(ended(retry).failure()).isNull();
+    assertThat(runs).containsExactly(login);
+    for (JobId job : List.of(dead, retry)) {
+      assertThat(peer.coordination.payload(job).orElseThrow().bytes().text())
+          .isEqualToIgnoringNewLines(login.replace("hush", "***"));
+    }
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"", "{'type':'echo','payload':2}", "nonsense"})
-  void secretsLeaveTheListAndTheChildrenHoweverTheParentEnds(String other) {
+  void secretsOfChildrenAreNotShownHoweverTheParentEnds(String other) {
     tend();
     failing.add("2");
     JobId parent = split("{'type':'login','payload':{'password':'hush'}}\n" + other);
     assertThat(ended(parent).hasResult()).isEqualTo(other.isEmpty());
-
-    assertThat(tables().result(parent).map(result -> result.bytes().text()).orElse(""))
+    assertThat(store.result(parent).map(result -> result.bytes().text()).orElse(""))
         .doesNotContain("hush");
-    await(
-        () ->
-            children(parent).stream()
-                .noneMatch(
-                    child ->
-                        store.payload(child.id()).orElseThrow().bytes().text().contains("hush")));
+    assertThat(children(parent))
+        .map(child -> peer.coordination.payload(child.id()).orElseThrow().bytes().text())
+        .noneMatch(payload -> payload.contains("hush"));
   }
 
   /** Until this is called, a parent takes a turn only when the test says so. */
@@ -537,19 +556,7 @@ abstract class JobTreesContract {
   }
 
   private ChildPolicy policy() {
-    ScheduleGuard rights =
-        new ScheduleGuard() {
-          @Override
-          public Optional<String> objection(JobSpec job) {
-            return Optional.empty();
-          }
-
-          @Override
-          public Optional<String> objectionToChild(JobRequest child) {
-            return Optional.of(child.type().name()).filter("forbidden"::equals);
-          }
-        };
-    return peer.coordination.childPolicy(rights);
+    return peer.coordination.childPolicy();
   }
 
   /** The usual policy, with an action before each call of one method. */
@@ -590,8 +597,7 @@ abstract class JobTreesContract {
               (SqlJobTrees) store.trees(),
               policy,
               PeerSettings.spool(),
-              InstantSource.system(),
-              new HashMap<>()),
+              InstantSource.system()),
           parent);
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);
@@ -640,7 +646,7 @@ abstract class JobTreesContract {
     assertThat(ended(dead).status()).isEqualTo(JobStatus.FAILED);
     failing.clear();
     runs.clear();
-    return new Retries(peer.coordination, store).retry(job(dead), changes, this::submit);
+    return new Retries(store).retry(job(dead), changes, this::submit);
   }
 
   static String echoes(int count) {
@@ -669,6 +675,11 @@ abstract class JobTreesContract {
             options.build(),
             "ada",
             null));
+  }
+
+  private JobId submitLogin(String mediaType, String text) {
+    Content payload = Content.of(mediaType, text.replace('\'', '"').getBytes(UTF_8));
+    return submit(new JobRequest(LOGIN, payload, JobOptions.DEFAULTS, "ada", null));
   }
 
   private static JobRequest request(WorkType type, String text, JobOptions.Builder options) {
@@ -723,7 +734,7 @@ abstract class JobTreesContract {
   private void awaitEmptyStore() {
     await(
         () ->
-            Stream.of("jobs", "submissions", "children", "fan_outs", "seen_keys")
+            Stream.of("jobs", "submissions", "children", "fan_outs")
                 .allMatch(table -> rows(table) == 0));
   }
 
@@ -747,7 +758,15 @@ abstract class JobTreesContract {
     return new String(content.bytes().stream().readAllBytes(), UTF_8);
   }
 
-  private class Handler implements BatchPlanner {
+  /** Records a run, and fails it if the test has asked for that. */
+  private void recordRun(String payload) {
+    runs.add(payload);
+    if (failing.contains(payload)) {
+      throw WorkFailedException.permanent(payload + " is broken");
+    }
+  }
+
+  private class Handler implements WorkHandler {
     private final WorkType type;
 
     Handler(WorkType type) {
@@ -774,33 +793,10 @@ abstract class JobTreesContract {
       return "{}";
     }
 
-    /** A batch of strings grows: each one leads to itself and to a longer one. */
     @Override
-    public BatchPlan plan(Content items) {
-      return !items.bytes().text().startsWith("\"")
-          ? BatchPlan.FIXED
-          : new BatchPlan() {
-            @Override
-            public Growth growth() {
-              return new Growth(100, 2);
-            }
-
-            @Override
-            public List<Further> further(String item, String result) {
-              return List.of(
-                  new Further(item, true), new Further(item.replace("\"a", "\"aa"), true));
-            }
-          };
-    }
-
-    @Override
-    public WorkResult run(WorkContext job) {
+    public WorkResult run(WorkContext job) throws InterruptedException {
       try {
-        String payload = text(job.payload());
-        runs.add(payload);
-        if (failing.contains(payload)) {
-          throw WorkFailedException.permanent(payload + " is broken");
-        }
+        recordRun(text(job.payload()));
         job.payload().bytes().stream()
             .transferTo(
                 job.output(type.equals(SPLIT) ? ListTypes.CHILDREN : job.payload().mediaType()));
@@ -827,7 +823,17 @@ abstract class JobTreesContract {
     }
 
     @Override
-    public WorkResult run(WorkContext job) {
+    public String group(Content item) {
+      return JsonMapper.shared().readTree(item.bytes().text()).required("site").asString();
+    }
+
+    @Override
+    public WorkResult run(WorkContext job) throws InterruptedException {
+      String payload = job.payload().bytes().text();
+      recordRun(payload);
+      if (payload.contains("slow")) {
+        slowSite.acquire();
+      }
       return WorkResult.json(true);
     }
   }

@@ -61,8 +61,7 @@ class PostgresBacklogTest {
   private static final String TREE =
       """
       INSERT INTO fan_outs (job, root, depth, requester) VALUES (id(0), id(0), 1, 'me');
-      INSERT INTO children SELECT parent, due_at, id, coalesce(counted * due_at, 0), 0 FROM jobs WHERE parent IS NOT NULL;
-      INSERT INTO seen_keys SELECT parent, job FROM children
+      INSERT INTO children SELECT parent, due_at, id, coalesce(counted * due_at, 0) FROM jobs WHERE parent IS NOT NULL
       """;
 
   private static final String SETUP =
@@ -186,7 +185,7 @@ class PostgresBacklogTest {
       calls().forEach(call -> measure(call, shape + " without statistics"));
       sql.execute(
           "VACUUM ANALYZE jobs, submissions, job_keys, unique_jobs, job_predecessors, job_links,"
-              + " job_arrivals, queues, fan_outs, children, seen_keys");
+              + " job_arrivals, queues, fan_outs, children");
       calls().forEach(call -> measure(call, shape + " with statistics"));
 
       runJobOfAnotherClient(database);

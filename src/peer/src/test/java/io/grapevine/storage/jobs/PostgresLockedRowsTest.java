@@ -140,12 +140,7 @@ class PostgresLockedRowsTest {
     var entry = submitted(2, "ada", options -> options.afterAny(List.of(job(1))));
     var row =
         new JobTables.NewJob(
-            Job.submitted(entry),
-            HistoryText.line(0, entry),
-            entry.spec().payload(),
-            null,
-            false,
-            false);
+            Job.submitted(entry), HistoryText.line(0, entry), entry.spec().payload(), null, false);
 
     database
         .writer()

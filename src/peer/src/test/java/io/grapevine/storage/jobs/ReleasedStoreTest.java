@@ -47,7 +47,6 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -129,8 +128,7 @@ class ReleasedStoreTest {
   void halfDoneTreeContinuesToItsEnd() throws IOException {
     try (Database database = Database.open(DatabaseConfig.of(url));
         SqlJobStore store = open(database)) {
-      assertThat(store.trees().counts(PARENT))
-          .isEqualTo(new JobTrees.Counts(2, 0, 1, 0, null, List.of()));
+      assertThat(store.trees().counts(PARENT)).isEqualTo(new JobTrees.Counts(2, 0, 1, 0, null));
 
       runChild(store, 12);
 
@@ -193,8 +191,7 @@ class ReleasedStoreTest {
             storage.trees,
             new NumberedChildren(),
             PeerSettings.spool(),
-            storage.clock,
-            new HashMap<>()),
+            storage.clock),
         PARENT);
   }
 

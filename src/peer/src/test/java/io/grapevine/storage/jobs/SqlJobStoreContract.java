@@ -14,13 +14,10 @@ import io.grapevine.coordination.Cron;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobQuery.Scope;
 import io.grapevine.coordination.JobStore;
-import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.ScheduleStore;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.Submission;
-import io.grapevine.coordination.WorkCatalog;
-import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.coordination.store.JobStoreContract;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
@@ -29,14 +26,12 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.LogPiece;
-import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.job.data.Digest;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
-import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -46,7 +41,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
-import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -407,32 +401,6 @@ abstract class SqlJobStoreContract extends JobStoreContract {
   }
 
   @Test
-  void secretThatACrashHasLeftIsErasedByTheNextStart() {
-    SqlJobStore crashed = reopened();
-    storageOf(crashed)
-        .eraseSecrets(
-            new SecretPayloads(
-                _ -> {
-                  throw new IllegalStateException("The process dies before it erases.");
-                }));
-    crashed.admit(submitted(1), null, null).join();
-    crashed.admit(submitted(2), null, null).join();
-    crashed.append(StoredJobs.refused(1), null).join();
-    SqlJobStore restarted = reopened();
-    assertThat(restarted.payload(job(1))).contains(submitted(1).spec().payload());
-
-    Content hidden = JobSamples.content("hidden");
-    storageOf(restarted).eraseSecrets(new SecretPayloads(_ -> hidden));
-
-    await()
-        .atMost(Duration.ofSeconds(20))
-        .untilAsserted(() -> assertThat(restarted.payload(job(1))).contains(hidden));
-    assertThat(reopened().payload(job(2)))
-        .as("the payload of an unfinished job")
-        .contains(submitted(2).spec().payload());
-  }
-
-  @Test
   void changedEventIsNotRead() {
     reopened().admit(submitted(1), null, null).join();
     change(
@@ -508,28 +476,5 @@ abstract class SqlJobStoreContract extends JobStoreContract {
 
   private void change(String sql, Object... values) {
     database.orElseThrow().writer().submit(rows -> rows.add(sql, values)).join();
-  }
-
-  /** A catalog in which every payload has a secret. */
-  private record SecretPayloads(UnaryOperator<Content> hide) implements WorkCatalog {
-    @Override
-    public List<WorkTypeDescription> all() {
-      return List.of(new WorkTypeDescription(JobSamples.ECHO, "", "true", "1"));
-    }
-
-    @Override
-    public List<PayloadError> check(WorkType type, Content payload) {
-      return List.of();
-    }
-
-    @Override
-    public boolean hasSecrets(WorkType type) {
-      return true;
-    }
-
-    @Override
-    public Content withoutSecrets(WorkType type, Content payload) {
-      return hide.apply(payload);
-    }
   }
 }

@@ -1,6 +1,5 @@
 package io.grapevine.storage.sql;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -56,21 +55,6 @@ class SqliteDatabaseTest extends DatabaseContract {
       assertThat(pragma(database, "synchronous")).as("2 is FULL").isEqualTo("2");
       assertThat(pragma(database, "auto_vacuum")).as("2 is INCREMENTAL").isEqualTo("2");
     }
-  }
-
-  @Test
-  void deletedRowLeavesNothingInFreePages() throws IOException {
-    Path file = directory.resolve("erased.db");
-    String secret = "hush".repeat(20_000);
-    try (Database database = Database.open(DatabaseConfig.of("jdbc:sqlite:" + file))) {
-      database
-          .writer()
-          .submit(rows -> rows.execute("INSERT INTO store_facts VALUES ('a', ?)", secret))
-          .join();
-      database.writer().submit(rows -> rows.execute("DELETE FROM store_facts")).join();
-    }
-
-    assertThat(Files.readString(file, ISO_8859_1).indexOf("hush")).isNegative();
   }
 
   @Test

@@ -160,6 +160,21 @@ class HandlerCatalogTest {
         .hasMessageContaining("two handlers do the work type test");
   }
 
+  @Test
+  void handlerThatIsNotOfferedByDefaultIsReplacedInEitherOrder() {
+    record OptIn(WorkType type, boolean isOfferedByDefault) implements WorkHandler {
+      @Override
+      public WorkResult run(WorkContext job) {
+        return WorkResult.json(1);
+      }
+    }
+    WorkHandler builtIn = new OptIn(TestHandler.TYPE, false);
+    WorkHandler own = TestHandler.withSchema("{}", "{}");
+
+    assertThat(new HandlerCatalog(List.of(builtIn, own)).handler(TestHandler.TYPE)).contains(own);
+    assertThat(new HandlerCatalog(List.of(own, builtIn)).handler(TestHandler.TYPE)).contains(own);
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"{", "[]", "7", "{\"type\": 7}", "{\"pattern\": \"(\"}"})
   void invalidSchemaIsRefused(String schema) {

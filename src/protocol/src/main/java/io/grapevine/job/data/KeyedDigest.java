@@ -13,7 +13,6 @@ public final class KeyedDigest {
   private static final String ALGORITHM = "HmacSHA256";
 
   private final Mac mac;
-  private long size;
 
   public KeyedDigest(Bytes key) {
     // The JDK refuses an empty key. HMAC pads keys with zeros, so one zero is the same key.
@@ -29,7 +28,6 @@ public final class KeyedDigest {
   /** Adds the next piece. */
   public void add(Bytes piece) {
     mac.update(piece.array());
-    size += piece.size();
   }
 
   /**
@@ -43,11 +41,6 @@ public final class KeyedDigest {
           add(Bytes.wrap(piece));
           onProgress.run();
         });
-  }
-
-  /** Number of bytes so far. */
-  public long size() {
-    return size;
   }
 
   /** Returns what {@link #finish} would return after this piece, without adding the piece. */

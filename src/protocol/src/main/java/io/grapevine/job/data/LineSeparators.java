@@ -2,42 +2,23 @@ package io.grapevine.job.data;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import java.util.List;
-
 /**
  * Escapes U+0085, U+2028 and U+2029 in JSON that is framed by lines, as in NDJSON and server-sent
  * events. JSON allows these characters in strings, but Python's {@code splitlines()}, httpx and
  * Java's {@code Scanner} end a line there. They can occur only in strings, so escaping them needs
  * no parser and changes no value.
- *
- * <p>An instance serves one stream, and is not thread-safe.
  */
 public final class LineSeparators {
   // The bytes of UTF-8, each as one character of ISO 8859-1.
   private static final String NEXT_LINE = "\302\205";
   private static final String LINE_SEPARATOR = "\342\200\250";
   private static final String PARAGRAPH_SEPARATOR = "\342\200\251";
-  private static final List<String> BEGINNINGS = List.of("\302", "\342", "\342\200");
 
-  private String heldBack = "";
+  private LineSeparators() {}
 
   /** Escapes complete lines in UTF-8. */
   public static byte[] escape(byte[] lines) {
-    return escaped(new String(lines, ISO_8859_1));
-  }
-
-  /**
-   * Escapes the next piece of a stream in UTF-8. If the piece ends within a character that may be a
-   * separator, those one or two bytes are returned with the next piece.
-   */
-  public byte[] escapeNext(byte[] piece) {
-    String bytes = heldBack + new String(piece, ISO_8859_1);
-    heldBack = BEGINNINGS.stream().filter(bytes::endsWith).findFirst().orElse("");
-    return escaped(bytes.substring(0, bytes.length() - heldBack.length()));
-  }
-
-  private static byte[] escaped(String bytes) {
-    return bytes
+    return new String(lines, ISO_8859_1)
         .replace(NEXT_LINE, "\\u0085")
         .replace(LINE_SEPARATOR, "\\u2028")
         .replace(PARAGRAPH_SEPARATOR, "\\u2029")

@@ -22,8 +22,6 @@ import org.jspecify.annotations.Nullable;
  * @param workTypes what the peer does at the moment; empty for a peer without a worker
  * @param load absent for a peer without a worker
  * @param version of its software
- * @param subtypes of the work types that the peer serves at the moment, at most {@value
- *     Subtype#MAX_COUNT}
  * @param attributes of the machine, such as its processors and its memory
  * @param interval the mean time between its announcements, see {@link #intervalAmong}
  * @param pausedFor the rest of the time for which its owner has paused it; zero if it is not paused
@@ -36,7 +34,6 @@ public record Announcement(
     SortedSet<WorkType> workTypes,
     @Nullable Load load,
     String version,
-    List<Subtype> subtypes,
     Attributes attributes,
     Duration interval,
     Duration pausedFor,
@@ -63,7 +60,6 @@ public record Announcement(
   /** Copies the collections, and brings the interval into its range. */
   public Announcement {
     workTypes = Collections.unmodifiableSortedSet(new TreeSet<>(workTypes));
-    subtypes = List.copyOf(subtypes);
     obstacles = Collections.unmodifiableMap(new TreeMap<>(obstacles));
     capabilities = List.copyOf(capabilities);
     interval = inRange(interval.toMillis());
@@ -105,17 +101,7 @@ public record Announcement(
   /** Returns this announcement with these capabilities in place of its own. */
   public Announcement withCapabilities(List<String> others) {
     return new Announcement(
-        peer,
-        name,
-        workTypes,
-        load,
-        version,
-        subtypes,
-        attributes,
-        interval,
-        pausedFor,
-        others,
-        obstacles);
+        peer, name, workTypes, load, version, attributes, interval, pausedFor, others, obstacles);
   }
 
   /** Returns this announcement without capabilities, and with only some of its types. */
@@ -125,16 +111,6 @@ public record Announcement(
     types.removeIf(isKept.negate());
     faults.keySet().removeIf(isKept.negate());
     return new Announcement(
-        peer,
-        name,
-        types,
-        load,
-        version,
-        subtypes.stream().filter(it -> isKept.test(it.type())).toList(),
-        attributes,
-        interval,
-        pausedFor,
-        List.of(),
-        faults);
+        peer, name, types, load, version, attributes, interval, pausedFor, List.of(), faults);
   }
 }

@@ -1,7 +1,5 @@
 package io.grapevine.job.selection;
 
-import io.grapevine.job.message.Subtype;
-import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,45 +7,46 @@ import org.jspecify.annotations.Nullable;
  *
  * @param obstacle why this worker cannot do the job now, in a few words, such as "the printer is
  *     off"; absent if it can
- * @param runTime expected run time; absent to use that of earlier runs
  * @param isFault whether the obstacle is something that an operator should remove
  * @param attributes attributes that jobs can require besides those of the worker, such as the paper
  *     in a printer
- * @param slots most jobs at once among those that get the same attributes, such as the jobs of one
- *     {@link Subtype}; 0 if only the limit of the work type applies
- * @param subtype jobs with the same one share these slots, whatever their attributes; may be empty
+ * @param slots most jobs at once among those that get the same attributes; 0 if only the limit of
+ *     the work type applies
+ * @param slotGroup jobs with the same one share these slots, whatever their attributes; may be
+ *     empty
  */
 public record Readiness(
     @Nullable String obstacle,
     boolean isFault,
-    @Nullable Duration runTime,
     Attributes attributes,
     int slots,
-    String subtype) {
+    String slotGroup) {
   /** The worker can do the job. */
-  public static final Readiness READY = new Readiness(null, Attributes.NONE);
+  public static final Readiness READY = new Readiness(Attributes.NONE);
 
   /** The worker can do the job. */
-  public Readiness(@Nullable Duration runTime, Attributes attributes) {
-    this(null, false, runTime, attributes, 0, "");
+  public Readiness(Attributes attributes) {
+    this(null, false, attributes, 0, "");
   }
 
-  /** Returns a copy with a concurrency limit for the jobs that get the same attributes. */
+  /** Returns a copy with another concurrency limit. */
   public Readiness withSlots(int limit) {
-    return withSlots(limit, "");
+    return withSlots(limit, slotGroup);
   }
 
   /**
-   * Returns a copy with a concurrency limit for all jobs of a subtype, whichever of its names they
-   * use.
+   * Returns a copy with a concurrency limit for all jobs of a group, such as those for one model
+   * under any of its names.
    */
-  public Readiness withSlots(int limit, String ofSubtype) {
-    return new Readiness(obstacle, isFault, runTime, attributes, limit, ofSubtype);
+  public Readiness withSlots(int limit, String group) {
+    return new Readiness(obstacle, isFault, attributes, limit, group);
   }
 
   /** Whether the jobs of this readiness and the other one count against the same slot limit. */
   public boolean sharesSlotsWith(Readiness other) {
-    return subtype.isEmpty() ? attributes.equals(other.attributes) : subtype.equals(other.subtype);
+    return slotGroup.isEmpty()
+        ? attributes.equals(other.attributes)
+        : slotGroup.equals(other.slotGroup);
   }
 
   /**
@@ -55,11 +54,11 @@ public record Readiness(
    * fix.
    */
   public static Readiness unavailable(String obstacle) {
-    return new Readiness(obstacle, true, null, Attributes.NONE, 0, "");
+    return new Readiness(obstacle, true, Attributes.NONE, 0, "");
   }
 
   /** Reports that this machine lacks what such jobs need, which is not a fault. */
   public static Readiness unequipped(String obstacle) {
-    return new Readiness(obstacle, false, null, Attributes.NONE, 0, "");
+    return new Readiness(obstacle, false, Attributes.NONE, 0, "");
   }
 }

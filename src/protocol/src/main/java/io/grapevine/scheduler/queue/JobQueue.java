@@ -11,18 +11,13 @@ import org.jspecify.annotations.Nullable;
  * The unfinished jobs that a requester has in memory, within limits for their number and size. A
  * job enters when it is accepted or claimed, {@link #await} lets it wait for a slot, and it is
  * active while it has a worker.
- *
- * <p>Waiting jobs are counted in separate rooms, so that jobs which the store can take back and
- * live jobs cannot keep each other out.
  */
 public final class JobQueue {
 
   private final Map<JobId, Entry> entries = new LinkedHashMap<>();
   private final FairQueue queue = new FairQueue();
   private final Room active;
-  private final Room claimed;
-
-  private final Room live;
+  private final Room waiting;
 
   /** A job, its place in the queue, and the room in which it is counted. */
   private record Entry(JobSpec job, FairQueue.Place place, Room room) {}
@@ -30,25 +25,17 @@ public final class JobQueue {
   public JobQueue(JobQueueLimits limits) {
     this.active = new Room(limits.maxActive(), limits.maxActiveBytes());
 
-    this.claimed = new Room(limits.maxWaiting(), limits.maxWaitingBytes());
-    this.live = new Room(limits.maxWaiting(), limits.maxWaitingBytes());
+    this.waiting = new Room(limits.maxWaiting(), limits.maxWaitingBytes());
   }
 
-  /** Whether one more such job can wait here. The last one that fits may exceed the bytes. */
-  public boolean hasRoom(JobSpec job) {
-    return roomOf(job).isBelow(1);
+  /** Whether one more job can wait here. The last one that fits may exceed the bytes. */
+  public boolean hasRoom() {
+    return waiting.isBelow(1);
   }
 
-  /**
-   * Whether this job may be here before it has a slot. That takes a room which is less than half
-   * full.
-   */
-  public boolean hasRoomToSpare(JobSpec job) {
-    return roomOf(job).isBelow(2);
-  }
-
-  private Room roomOf(JobSpec job) {
-    return job.isLive() ? live : claimed;
+  /** Whether the waiting jobs use less than half of their limits. */
+  public boolean hasRoomToSpare() {
+    return waiting.isBelow(2);
   }
 
   /** Adds a job behind the others of its client. Ends with {@link #leave}. */
@@ -58,7 +45,7 @@ public final class JobQueue {
 
   /** Adds a job at a place that was reserved for it. */
   public void enter(JobSpec job, FairQueue.Place place) {
-    put(new Entry(job, place, roomOf(job)));
+    put(new Entry(job, place, waiting));
   }
 
   /** Adds an entry, in place of an earlier one of its job. */
@@ -124,7 +111,7 @@ public final class JobQueue {
   public void stop(JobId job) {
     Entry entry = entries.get(job);
     if (entry != null && entry.room() == active) {
-      put(new Entry(entry.job(), entry.place(), roomOf(entry.job())));
+      put(new Entry(entry.job(), entry.place(), waiting));
     }
   }
 

@@ -36,12 +36,12 @@ class JobQueueTest {
   @Test
   void jobsCountFromTheirEntry() {
     queue.enter(spec(1, 1));
-    assertThat(queue.hasRoomToSpare(spec(3, 1))).isTrue();
+    assertThat(queue.hasRoomToSpare()).isTrue();
     queue.enter(spec(2, 1));
-    assertThat(queue.hasRoomToSpare(spec(3, 1))).as("half of the room is used").isFalse();
+    assertThat(queue.hasRoomToSpare()).as("half of the room is used").isFalse();
     assertThat(queue.fairQueue().next(KINDS)).as("none is written yet").isEmpty();
     queue.leave(job(2));
-    assertThat(queue.hasRoomToSpare(spec(3, 1))).isTrue();
+    assertThat(queue.hasRoomToSpare()).isTrue();
   }
 
   @Test
@@ -94,7 +94,7 @@ class JobQueueTest {
   }
 
   private boolean submit(int number, int size) {
-    boolean hasRoom = queue.hasRoom(spec(number, size));
+    boolean hasRoom = queue.hasRoom();
     if (hasRoom) {
       queue.enter(spec(number, size));
       await(number, size);

@@ -69,7 +69,7 @@ final class Browser {
     if (this.program.isEmpty()) {
       obstacle = Optional.of("this worker has no Chromium, which render needs");
     } else if ("root".equals(System.getProperty("user.name")) && (program.isEmpty() || !starts())) {
-      LOG.info("web-scrape does not offer render: {}", AS_ROOT);
+      LOG.debug("web-scrape does not offer render: {}", AS_ROOT);
       obstacle = Optional.of(AS_ROOT);
     } else {
       obstacle = Optional.empty();

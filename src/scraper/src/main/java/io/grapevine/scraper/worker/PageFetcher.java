@@ -2,7 +2,6 @@ package io.grapevine.scraper.worker;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
-import io.grapevine.scraper.pace.SharedRateLimit;
 import io.grapevine.scraper.page.html.PlainText;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkFailedException;
@@ -59,11 +58,7 @@ final class PageFetcher implements AutoCloseable {
   private final String userAgent;
 
   PageFetcher(
-      ScrapeConfig config,
-      NameResolver resolver,
-      SSLContext tls,
-      Supplier<Set<InetAddress>> own,
-      SharedRateLimit pace) {
+      ScrapeConfig config, NameResolver resolver, SSLContext tls, Supplier<Set<InetAddress>> own) {
     this.config = config;
     this.addresses =
         new TargetAddresses(
@@ -72,7 +67,7 @@ final class PageFetcher implements AutoCloseable {
             "To allow it, set grapevine.web-scrape.allowed-networks at the worker.");
     this.browser = new Browser(config.browser(), addresses);
     this.client = new BoundedHttpClient(tls, CONNECT_TIMEOUT, WebScrapeHandler.CONCURRENCY);
-    this.politeness = new PolitenessPolicy(config.politeness(), pace, this::robots);
+    this.politeness = new PolitenessPolicy(config.politeness(), this::robots);
     String contact = config.politeness().contact();
     this.userAgent =
         "Mozilla/5.0 (compatible; Grapevine%s)".formatted(contact.isEmpty() ? "" : "; +" + contact);

@@ -28,6 +28,10 @@ record PageRequest(
   /** A list is in memory several times while it is read, so it may have one part in so many. */
   private static final int HEAP_PARTS = 10;
 
+  /** Headers that reveal nothing, in lower case. Others may be secret, such as cookies. */
+  private static final Set<String> HEADERS_FOR_ALL_SITES =
+      Set.of("user-agent", "accept", "accept-language");
+
   /** Headers that describe the connection, which is the worker's. */
   private static final Set<String> RESERVED =
       Set.of(
@@ -80,7 +84,7 @@ record PageRequest(
       if (RESERVED.contains(name)) {
         throw WorkFailedException.badInput("headers: " + header.getKey() + " cannot be set");
       }
-      if (isSameSite || WebScrapeHandler.HEADERS_FOR_ALL_SITES.contains(name)) {
+      if (isSameSite || HEADERS_FOR_ALL_SITES.contains(name)) {
         request.setHeader(header.getKey(), header.getValue());
       }
     }

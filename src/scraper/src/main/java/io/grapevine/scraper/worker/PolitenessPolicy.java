@@ -8,7 +8,6 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.limits.AdaptiveRateLimit;
 import io.grapevine.limits.BoundedMap;
 import io.grapevine.limits.Comparables;
-import io.grapevine.scraper.pace.SharedRateLimit;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.http.HttpUrl;
@@ -25,9 +24,10 @@ import java.util.function.Function;
 import org.apache.hc.core5.http.HttpHeaders;
 
 /**
- * What a worker owes to the sites that it fetches from. It obeys their robots.txt (RFC 9309), keeps
- * the pace that all workers share, and stays away for as long as a site asks it to. If a site has a
- * limit, it learns a slower {@link AdaptiveRateLimit}. Safe for use by many threads.
+ * What a worker owes to the sites that it fetches from. It obeys their robots.txt (RFC 9309),
+ * leaves an interval between two pages of a site, and stays away for as long as a site asks it to.
+ * If a site has a limit, it learns a slower {@link AdaptiveRateLimit}. Safe for use by many
+ * threads.
  */
 final class PolitenessPolicy {
   /** Sites address this robot in their robots.txt. */
@@ -61,7 +61,7 @@ final class PolitenessPolicy {
   private static final SimpleRobotRules NO_RULES = new SimpleRobotRules(RobotRulesMode.ALLOW_ALL);
 
   private final ScrapeConfig.Politeness config;
-  private final SharedRateLimit pace;
+  private final SiteIntervals intervals = new SiteIntervals(MAX_SITES);
   private final RobotsFile robots;
 
   /** For pauses only: a step of the wall clock must not change them. */
@@ -81,9 +81,8 @@ final class PolitenessPolicy {
     FetchedPage fetch(HttpUrl address) throws InterruptedException;
   }
 
-  PolitenessPolicy(ScrapeConfig.Politeness config, SharedRateLimit pace, RobotsFile robots) {
+  PolitenessPolicy(ScrapeConfig.Politeness config, RobotsFile robots) {
     this.config = config;
-    this.pace = pace;
     this.robots = robots;
   }
 
@@ -130,13 +129,13 @@ final class PolitenessPolicy {
   private void awaitTurn(HttpUrl target, Duration interval, WorkContext job)
       throws InterruptedException {
     String site = target.uri().getRawAuthority();
-    Duration wait = pace.reserve(WebScrapeHandler.TYPE, site, interval);
+    Duration wait = intervals.reserve(site, interval, clock.instant());
     if (wait.compareTo(WAIT_TOLD) > 0) {
       job.progress(0, "waits %s s for its turn at %s".formatted(wait.toSeconds(), target.host()));
     }
-    if (wait.compareTo(SharedRateLimit.MAX_WAIT) > 0) {
+    if (wait.compareTo(SiteIntervals.MAX_WAIT) > 0) {
       throw WorkFailedException.deferred("the page waits for its turn at " + site)
-          .after(wait.minus(SharedRateLimit.MAX_WAIT));
+          .after(wait.minus(SiteIntervals.MAX_WAIT));
     }
     Thread.sleep(wait);
     checkOpen(target);

@@ -28,7 +28,7 @@ public record ScrapeConfig(
    *
    * @param contact where their operators reach the operator of this worker: a URL or an e-mail
    *     address, or empty
-   * @param interval between two pages of one site, over all workers
+   * @param interval between two pages of one site
    * @param robots whether robots.txt is obeyed
    */
   public record Politeness(String contact, Duration interval, boolean robots) {}

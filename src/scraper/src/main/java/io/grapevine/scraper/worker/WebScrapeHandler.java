@@ -2,20 +2,19 @@ package io.grapevine.scraper.worker;
 
 import io.grapevine.job.Content;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.JsonText;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.limits.HeapBudget;
-import io.grapevine.scraper.pace.SharedRateLimit;
 import io.grapevine.scraper.page.html.PlainText;
-import io.grapevine.work.BatchPlanner;
 import io.grapevine.work.PayloadInspector;
 import io.grapevine.work.ReadinessReporter;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkResult;
+import io.grapevine.work.http.HttpUrl;
 import io.grapevine.work.http.NameResolver;
 import java.net.InetAddress;
 import java.nio.charset.UnsupportedCharsetException;
@@ -32,11 +31,7 @@ import tools.jackson.databind.node.ObjectNode;
  * 404 for example. If this worker cannot reach the site, or the site refuses it with 403, 429 or
  * 503, another worker tries.
  */
-public final class WebScrapeHandler
-    implements ReadinessReporter, PayloadInspector, BatchPlanner, AutoCloseable {
-  /** Headers that reveal nothing, in lower case. Others may be secret, such as cookies. */
-  public static final Set<String> HEADERS_FOR_ALL_SITES =
-      Set.of("user-agent", "accept", "accept-language");
+public final class WebScrapeHandler implements ReadinessReporter, PayloadInspector, AutoCloseable {
 
   /** Most runs wait: for a site, or for their turn. */
   static final int CONCURRENCY = 16;
@@ -97,6 +92,7 @@ public final class WebScrapeHandler
   private final PageFetcher fetcher;
   private final ScrapeConfig config;
   private final Readiness readiness;
+  private final boolean isEnabled;
 
   /**
    * Bodies are on the heap. The slots limit those of the usual size, and this limits the others.
@@ -106,19 +102,20 @@ public final class WebScrapeHandler
   /**
    * @param tls trust for https targets, usually the platform's default
    * @param own the present addresses of this machine, which are refused
-   * @param pace of the requests to each site, over all workers
+   * @param isEnabled whether this machine's worker offers the type
    */
   public WebScrapeHandler(
       ScrapeConfig config,
       NameResolver resolver,
       SSLContext tls,
       Supplier<Set<InetAddress>> own,
-      SharedRateLimit pace) {
-    this.fetcher = new PageFetcher(config, resolver, tls, own, pace);
+      boolean isEnabled) {
+    this.isEnabled = isEnabled;
+    this.fetcher = new PageFetcher(config, resolver, tls, own);
     this.config = config;
     this.readiness =
         fetcher.renders()
-            ? new Readiness(null, Attributes.of(Map.of("browser", "chromium")))
+            ? new Readiness(Attributes.of(Map.of("browser", "chromium")))
             : Readiness.READY;
   }
 
@@ -153,8 +150,20 @@ public final class WebScrapeHandler
   }
 
   @Override
-  public BatchPlan plan(Content pages) {
-    return CrawlPlan.of(pages);
+  public boolean isOfferedByDefault() {
+    return isEnabled;
+  }
+
+  /** The pages of a batch are grouped by their host and port. */
+  @Override
+  public String group(Content page) {
+    try {
+      return HttpUrl.parse(JsonText.members(page.bytes(), Set.of("url")).getOrDefault("url", ""))
+          .uri()
+          .getRawAuthority();
+    } catch (WorkFailedException malformed) {
+      return ""; // The worker tells the client what is wrong with the URL.
+    }
   }
 
   /** A site can take a credential in a header of any name, so all values count as secret. */

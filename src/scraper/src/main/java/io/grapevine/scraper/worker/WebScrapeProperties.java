@@ -15,8 +15,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     from which web-scrape may fetch although they are private or belong to this machine
  * @param contact URL or e-mail address that sites see in the requests, so that their operators can
  *     reach you
- * @param interval shortest time between two pages of one site, over all workers; a site can ask for
- *     more in its robots.txt. 0 sets no limit
+ * @param interval shortest time between two pages that this machine fetches from one site; a site
+ *     can ask for more in its robots.txt. 0 sets no limit
  * @param robots whether web-scrape obeys the robots.txt of each site
  * @param browser program of Chromium, for pages that need their scripts; searched in the PATH if
  *     absent

@@ -1,4 +1,4 @@
-/** The work type {@code web-scrape}: fetching pages politely, and the plan of a crawl. */
+/** The work type {@code web-scrape}: fetching pages politely. */
 @NullMarked
 package io.grapevine.scraper.worker;
 

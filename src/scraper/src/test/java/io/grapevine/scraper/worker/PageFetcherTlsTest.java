@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.libp2p.fuzz.Records;
-import io.grapevine.scraper.pace.SharedRateLimit;
 import io.grapevine.testing.RawServer;
 import io.grapevine.work.TestContext;
 import io.grapevine.work.WorkFailedException;
@@ -15,7 +14,6 @@ import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -30,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** A target with a certificate for good.example, to whose address every name leads. */
 @Tag("nightly")
 class PageFetcherTlsTest {
-  private static final SharedRateLimit NO_PACE = (type, site, interval) -> Duration.ZERO;
 
   private static final String PASSWORD = "changeit";
 
@@ -94,9 +91,8 @@ class PageFetcherTlsTest {
                 tls.getServerSocketFactory()
                     .createServerSocket(0, 5, InetAddress.ofLiteral("127.0.0.1")),
                 (line, out) -> out.write(answer));
-        PageFetcher trusting = new PageFetcher(config, everyName, tls, Set::of, NO_PACE);
-        PageFetcher usual =
-            new PageFetcher(config, everyName, SSLContext.getDefault(), Set::of, NO_PACE)) {
+        PageFetcher trusting = new PageFetcher(config, everyName, tls, Set::of);
+        PageFetcher usual = new PageFetcher(config, everyName, SSLContext.getDefault(), Set::of)) {
       String good = "https://good.example:" + server.port() + "/";
       assertThat(fetch(trusting, good).body().size()).isEqualTo(2);
       assertThatThrownBy(() -> fetch(trusting, good.replace("good", "evil")))

@@ -11,12 +11,9 @@ import io.grapevine.work.TestContext;
 import io.grapevine.work.http.NameResolver;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,32 +23,22 @@ import tools.jackson.databind.json.JsonMapper;
 
 @Tag("slow")
 class PolitenessPolicyTest extends ScrapeFixture {
-  private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final String OK = "200 OK\r\nContent-Type: text/plain";
-
-  /** The turns that were reserved, without a wait. */
-  private final List<String> turns = new ArrayList<>();
 
   /** What the site answers by path, besides 404. */
   private final Map<String, byte[]> site = new ConcurrentHashMap<>();
 
   private WebScrapeHandler polite() throws Exception {
-    return opened(
-        new WebScrapeHandler(
-            Records.with(
-                ScrapeConfig.DEFAULT,
-                Map.of(
-                    "allowedTargets",
-                    LOOPBACK,
-                    "politeness",
-                    new ScrapeConfig.Politeness("ops@example.org", INTERVAL, true))),
-            NameResolver.system(),
-            SSLContext.getDefault(),
-            Set::of,
-            (type, site, interval) -> {
-              turns.add(site + " " + interval);
-              return Duration.ZERO;
-            }));
+    return polite(Duration.ofSeconds(1));
+  }
+
+  private WebScrapeHandler polite(Duration interval) throws Exception {
+    ScrapeConfig.Politeness politeness =
+        new ScrapeConfig.Politeness("ops@example.org", interval, true);
+    return handler(
+        Records.with(
+            ScrapeConfig.DEFAULT, Map.of("allowedTargets", LOOPBACK, "politeness", politeness)),
+        NameResolver.system());
   }
 
   private RawServer site() throws IOException {
@@ -121,17 +108,46 @@ class PolitenessPolicyTest extends ScrapeFixture {
     assertThat(paths(server)).containsExactly("/robots.txt");
   }
 
+  @ParameterizedTest
+  @CsvSource({"300, 100", "100, 300", "0, 300"})
+  void nextPageIsDeferredForTheLongerOfIntervalAndCrawlDelay(int interval, int delay)
+      throws Exception {
+    page("/robots.txt", OK, "User-agent: *\nCrawl-delay: " + delay);
+    RawServer server = site();
+    WebScrapeHandler handler = polite(Duration.ofSeconds(interval));
+    scrape(handler, server.url("/first"));
+
+    Failure failure = failureOf(handler, server.url("/second"));
+
+    assertThat(failure.code()).isEqualTo(FailureCode.DEFERRED);
+    assertThat(failure.retryAfter()).isBetween(Duration.ofSeconds(200), Duration.ofSeconds(300));
+    assertThat(paths(server)).containsExactly("/robots.txt", "/first");
+  }
+
   @Test
-  void pageTakesOneTurnAtEachSiteAndTheSiteSetsThePace() throws Exception {
-    page("/robots.txt", OK, "User-agent: *\nCrawl-delay: 7");
+  void shortIntervalIsAwaitedAtTheWorker() throws Exception {
+    Duration interval = Duration.ofMillis(200);
+    RawServer server = site();
+    WebScrapeHandler handler = polite(interval);
+    scrape(handler, server.url("/warm-up"));
+    long start = System.nanoTime();
+
+    for (int page = 0; page < 2; page++) {
+      scrape(handler, server.url("/" + page));
+    }
+
+    assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(interval);
+  }
+
+  @Test
+  void intervalDelaysNeitherARedirectWithinASiteNorAnotherSite() throws Exception {
     page("/old", "301 Moved\r\nLocation: /new", "");
     page("/new", OK, "hello");
-    RawServer slow = site();
-    scrape(polite(), slow.url("/old"));
-    assertThat(turns).containsExactly("127.0.0.1:" + slow.port() + " PT7S");
-    RawServer usual = serverOf(OK, "hello".getBytes(UTF_8));
-    scrape(polite(), usual.url("/"));
-    assertThat(turns).last().isEqualTo("127.0.0.1:" + usual.port() + " PT1S");
+    WebScrapeHandler handler = polite(Duration.ofMinutes(5));
+
+    for (RawServer server : List.of(site(), site())) {
+      assertThat(scrape(handler, server.url("/old")).path("text").asString()).isEqualTo("hello");
+    }
   }
 
   @ParameterizedTest

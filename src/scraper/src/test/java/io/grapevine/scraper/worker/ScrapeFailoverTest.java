@@ -100,7 +100,7 @@ class ScrapeFailoverTest {
         resolver,
         SSLContext.getDefault(),
         Set::of,
-        (type, site, interval) -> Duration.ZERO);
+        true);
   }
 
   private void join(WorkHandler handler) throws IOException {

@@ -66,17 +66,7 @@ abstract class ScrapeFixture {
 
   WebScrapeHandler handler(ScrapeConfig config, NameResolver resolver) throws Exception {
     WebScrapeHandler handler =
-        new WebScrapeHandler(
-            config,
-            resolver,
-            SSLContext.getDefault(),
-            Set::of,
-            (type, site, interval) -> Duration.ZERO);
-    opened.add(handler);
-    return handler;
-  }
-
-  WebScrapeHandler opened(WebScrapeHandler handler) {
+        new WebScrapeHandler(config, resolver, SSLContext.getDefault(), Set::of, true);
     opened.add(handler);
     return handler;
   }

@@ -224,6 +224,16 @@ class WebScrapeHandlerTest extends ScrapeFixture {
         .contains("not resolved in time");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "http://a.example:81/x, a.example:81",
+    "HTTPS://A.Example/y?z, a.example",
+    "http://user@a.example/, ''"
+  })
+  void groupOfAPageIsItsHostAndPort(String url, String group) throws Exception {
+    assertThat(handler().group(Runs.json(payload(url)))).isEqualTo(group);
+  }
+
   @Test
   void interruptEndsTheFetch() throws Exception {
     CountDownLatch asked = new CountDownLatch(1);

@@ -22,7 +22,6 @@ import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -52,44 +51,33 @@ public final class Access {
   private final @Nullable String ownKey;
   private final Path keyFile;
   private final Map<String, AccessProperties.Key> configured;
-  private final boolean areModelsOpen;
   private final List<HashedKey> keys = new ArrayList<>();
 
-  record HashedKey(String name, Digest digest, Right right) {}
+  record HashedKey(String name, Digest digest, AccessLevel right) {}
 
   /**
    * Loads the keys. The peer's generated key is valid alongside the configured ones, so that the
    * command line always has access.
    *
-   * @param exposed whether other machines reach this peer
-   * @param issuer whether clients can have tokens of an OIDC issuer
    * @throws UncheckedIOException if the file with the own key cannot be used, or is not private
    */
-  Access(AccessProperties properties, boolean exposed, boolean issuer) {
+  Access(AccessProperties properties) {
     this.keyFile = properties.keyFile().toAbsolutePath();
     this.configured = properties.keys();
     this.ownKey = properties.open() ? null : readOrMake(keyFile);
-    this.areModelsOpen =
-        Objects.requireNonNullElse(
-            properties.openModels(), !exposed && !issuer && properties.keys().isEmpty());
     properties.keys().forEach((name, key) -> add(name, String.valueOf(key.key()), key.right()));
     if (ownKey != null) {
-      add(OWN_NAME, ownKey, Right.ADMIN);
+      add(OWN_NAME, ownKey, AccessLevel.ADMIN);
     }
   }
 
-  private void add(String name, String key, Right right) {
+  private void add(String name, String key, AccessLevel right) {
     keys.add(new HashedKey(name, Digest.of(key.getBytes(UTF_8)), right));
   }
 
   /** Whether clients need no key. */
   public boolean isOpen() {
     return ownKey == null;
-  }
-
-  /** Whether programs on this machine need no key for language models. */
-  boolean areModelsOpen() {
-    return areModelsOpen;
   }
 
   /** The absolute path of the file with the peer's generated key. */
@@ -123,12 +111,6 @@ public final class Access {
     return ownKey;
   }
 
-  /** The client's daily quota of language model tokens; null if it is unlimited. */
-  public @Nullable Long tokensPerDay(String client) {
-    AccessProperties.Key key = configured.get(client);
-    return key == null ? null : key.tokensPerDay();
-  }
-
   /**
    * The secret with which a client's callbacks are signed, as Standard Webhooks writes it: {@code
    * whsec_} and 32 bytes in Base64.
@@ -158,7 +140,7 @@ public final class Access {
   private String rootKey() {
     return Stream.concat(Stream.of(OWN_NAME), configured.keySet().stream().sorted())
         .flatMap(name -> Stream.ofNullable(configured.get(name)))
-        .filter(key -> key.right() == Right.ADMIN)
+        .filter(key -> key.right() == AccessLevel.ADMIN)
         .map(key -> String.valueOf(key.key()))
         .findFirst()
         .orElseGet(() -> ownKey != null ? ownKey : readOrMake(keyFile));
@@ -204,10 +186,10 @@ public final class Access {
   }
 
   static Authentication everyone() {
-    return authenticated(EVERYONE, Right.ADMIN);
+    return authenticated(EVERYONE, AccessLevel.ADMIN);
   }
 
-  static Authentication authenticated(String name, Right right) {
+  static Authentication authenticated(String name, AccessLevel right) {
     return new PreAuthenticatedAuthenticationToken(name, "", right.authorities());
   }
 

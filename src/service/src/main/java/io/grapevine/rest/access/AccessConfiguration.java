@@ -1,13 +1,11 @@
 package io.grapevine.rest.access;
 
-import java.net.InetAddress;
 import java.time.InstantSource;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.core.env.Environment;
 import org.springframework.security.authentication.AuthenticationManager;
 import org.springframework.security.authorization.AuthorityAuthorizationManager;
 import org.springframework.security.authorization.AuthorizationDecision;
@@ -27,18 +25,8 @@ import org.springframework.web.servlet.mvc.method.annotation.RequestMappingHandl
 class AccessConfiguration {
 
   @Bean
-  Access access(
-      AccessProperties properties, Environment environment, ObjectProvider<JwtDecoder> issuer) {
-    InetAddress service = environment.getProperty("server.address", InetAddress.class);
-    InetAddress management =
-        environment.getProperty("management.server.address", InetAddress.class);
-    // Without an address, the service binds to all interfaces, and the management port to the
-    // service's address.
-    boolean exposed =
-        service == null
-            || !service.isLoopbackAddress()
-            || (management != null && !management.isLoopbackAddress());
-    return new Access(properties, exposed, issuer.getIfAvailable() != null);
+  Access access(AccessProperties properties) {
+    return new Access(properties);
   }
 
   @Bean
@@ -104,7 +92,7 @@ class AccessConfiguration {
                             return new AuthorizationDecision(
                                 rules.forwardableJob(call.getRequest()).isPresent());
                           }
-                          Right needed = rules.neededFor(call.getRequest());
+                          AccessLevel needed = rules.neededFor(call.getRequest());
                           return needed == null
                               ? new AuthorizationDecision(true)
                               : AuthorityAuthorizationManager.hasAuthority(needed.authority())

@@ -1,6 +1,5 @@
 package io.grapevine.rest.access;
 
-import io.grapevine.rest.problem.CompatibleApis;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ProblemWriter;
@@ -50,7 +49,7 @@ final class AccessProblems implements AuthenticationEntryPoint, AccessDeniedHand
           ProblemException.of(
               ProblemType.UNAUTHENTICATED,
               "The key is refused: %s.%s"
-                  .formatted(token.getError().getDescription(), advice(request, token))));
+                  .formatted(token.getError().getDescription(), advice(token))));
     } else {
       ProblemWriter.write(
           request,
@@ -62,25 +61,22 @@ final class AccessProblems implements AuthenticationEntryPoint, AccessDeniedHand
     }
   }
 
-  private static String advice(HttpServletRequest request, OAuth2AuthenticationException refused) {
+  private static String advice(OAuth2AuthenticationException refused) {
     // A cause means that an OIDC token failed validation, which the error description already
     // explains.
     if (refused.getCause() != null) {
       return "";
     }
-    return CompatibleApis.isDropInCall(request)
-        ? " Use a key with the right submit as API key. For programs on the machine of the peer,"
-            + " its owner can set grapevine.access.open-models=true."
-        : " Each peer has its own keys, such as the one in its data/access.key.";
+    return " Each peer has its own keys, such as the one in its data/access.key.";
   }
 
   @Override
   public void handle(
       HttpServletRequest request, HttpServletResponse response, AccessDeniedException cause)
       throws IOException {
-    Right missing = Objects.requireNonNullElse(rules.neededFor(request), Right.ADMIN);
+    AccessLevel missing = Objects.requireNonNullElse(rules.neededFor(request), AccessLevel.ADMIN);
     String advice =
-        rules.isDeclared(request) || missing != Right.ADMIN
+        rules.isDeclared(request) || missing != AccessLevel.ADMIN
             ? "Use another key, or give it the right."
             : "The API has no such call, so check the method and the path.";
     ProblemWriter.write(

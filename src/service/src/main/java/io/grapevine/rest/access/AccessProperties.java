@@ -11,19 +11,14 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * Settings for the access over HTTP. Clients need a key, on loopback too.
  *
  * @param open whether every client that reaches the port has full access without a key
- * @param openModels whether programs on this machine may use language models without a key; by
- *     default true if the peer listens on loopback and has neither configured keys nor an OIDC
- *     issuer
  * @param keyFile file with the key that this peer makes at its first start; it has the right admin
  * @param keys keys of clients by name: {@code grapevine.access.keys.NAME.key} has at least 16
  *     characters; {@code grapevine.access.keys.NAME.right} is metrics, read (the default), submit
- *     or admin, and each right includes the ones before it; {@code
- *     grapevine.access.keys.NAME.tokens-per-day} limits its use of language models
+ *     or admin, and each right includes the ones before it
  */
 @ConfigurationProperties(value = "grapevine.access", ignoreUnknownFields = false)
 public record AccessProperties(
     @DefaultValue("false") boolean open,
-    @Nullable Boolean openModels,
     @DefaultValue("data/access.key") Path keyFile,
     @DefaultValue Map<String, Key> keys) {
   private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9-]{0,62}");
@@ -49,7 +44,7 @@ public record AccessProperties(
                 "grapevine.access.keys holds the name '%s'; a name is 1 to 63 lower-case letters, digits and hyphens, and not %s"
                     .formatted(name, Access.EVERYONE));
           }
-          if (name.equals(Access.OWN_NAME) && key.right() != Right.ADMIN) {
+          if (name.equals(Access.OWN_NAME) && key.right() != AccessLevel.ADMIN) {
             throw new IllegalArgumentException(
                 "grapevine.access.keys.admin.right has to be admin, since this key shares its jobs"
                     + " with the peer's own key; set it, or use another name");
@@ -67,10 +62,8 @@ public record AccessProperties(
    *
    * @param key what the client sends
    * @param right what the client may do
-   * @param tokensPerDay of language models, in and out together; absent for no limit
    */
-  public record Key(
-      @Nullable String key, @DefaultValue("read") Right right, @Nullable Long tokensPerDay) {
+  public record Key(@Nullable String key, @DefaultValue("read") AccessLevel right) {
 
     /** Omits the key, so that it cannot leak into logs. */
     @Override

@@ -26,7 +26,7 @@ import org.springframework.web.util.pattern.PathPatternParser;
 /**
  * Finds the right that an HTTP call needs, and whether it may be forwarded. Controller methods
  * declare both with {@link Requires} and {@link Forwardable}. Actuator, Swagger UI and static files
- * are listed here, and any other call needs {@link Right#ADMIN}.
+ * are listed here, and any other call needs {@link AccessLevel#ADMIN}.
  *
  * <p>The security filters ask before Spring MVC has chosen a method, and that choice also depends
  * on media types. So if several methods match a path, the strictest declaration applies.
@@ -60,7 +60,10 @@ public final class AccessRules implements SmartInitializingSingleton {
    * @param right null if the call needs no key
    */
   private record Route(
-      PathPattern path, Set<RequestMethod> methods, @Nullable Right right, boolean isForwardable) {}
+      PathPattern path,
+      Set<RequestMethod> methods,
+      @Nullable AccessLevel right,
+      boolean isForwardable) {}
 
   AccessRules(Supplier<Map<RequestMappingInfo, HandlerMethod>> handlers) {
     this.handlers = handlers;
@@ -88,7 +91,7 @@ public final class AccessRules implements SmartInitializingSingleton {
         !isForwardable || isAboutOneJob(handler),
         () -> handler + " is @Forwardable, so it must take @PathVariable JobId id.");
     Set<RequestMethod> methods = mapping.getMethodsCondition().getMethods();
-    Right right = requires == null ? null : requires.value();
+    AccessLevel right = requires == null ? null : requires.value();
     return mapping.getPatternValues().stream()
         .map(PathPatternParser.defaultInstance::parse)
         .map(path -> new Route(path, methods, right, isForwardable));
@@ -104,27 +107,28 @@ public final class AccessRules implements SmartInitializingSingleton {
   }
 
   /** The right that a call needs, or null if every client may make it. */
-  public @Nullable Right neededFor(HttpServletRequest request) {
+  public @Nullable AccessLevel neededFor(HttpServletRequest request) {
     PathContainer path = pathOf(request);
     List<Route> matching = matching(request, path);
     if (!matching.isEmpty()) {
       return strictest(matching);
     }
     if (methodOf(request) != RequestMethod.GET) {
-      return Right.ADMIN;
+      return AccessLevel.ADMIN;
     }
     if (PUBLIC.stream().anyMatch(it -> it.matches(path))) {
       return null;
     }
     if (MONITORING.stream().anyMatch(it -> it.matches(path))) {
-      return Right.METRICS;
+      return AccessLevel.METRICS;
     }
     // A client that may use the path with its other methods gets the 405 that names them.
     return Objects.requireNonNullElse(
-        strictest(routes.stream().filter(it -> it.path().matches(path)).toList()), Right.ADMIN);
+        strictest(routes.stream().filter(it -> it.path().matches(path)).toList()),
+        AccessLevel.ADMIN);
   }
 
-  private static @Nullable Right strictest(List<Route> routes) {
+  private static @Nullable AccessLevel strictest(List<Route> routes) {
     return routes.stream()
         .flatMap(it -> Stream.ofNullable(it.right()))
         .max(Comparator.naturalOrder())

@@ -33,7 +33,7 @@ final class KeyCheck implements AuthenticationManager {
       issuer.setJwtAuthenticationConverter(
           token -> {
             Authentication client = scopes.convert(token);
-            Collection<GrantedAuthority> rights = Right.among(client.getAuthorities());
+            Collection<GrantedAuthority> rights = AccessLevel.among(client.getAuthorities());
             return new JwtAuthenticationToken(token, rights, Client.SUBJECT + client.getName());
           });
     }

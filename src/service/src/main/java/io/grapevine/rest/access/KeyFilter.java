@@ -2,7 +2,6 @@ package io.grapevine.rest.access;
 
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.channel.TunnelSecret;
-import io.grapevine.rest.problem.CompatibleApis;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ProblemWriter;
@@ -11,9 +10,7 @@ import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.security.authentication.AuthenticationManager;
@@ -32,18 +29,6 @@ import org.springframework.web.filter.OncePerRequestFilter;
  * to every port of the host, including other users' servers.
  */
 final class KeyFilter extends OncePerRequestFilter {
-  /** The client name for local calls to language models without a key. No key has such a name. */
-  private static final String LOCAL_CLIENT = "local:anonymous";
-
-  private static final List<String> PROXY_HEADERS =
-      List.of(
-          "Forwarded",
-          "Via",
-          "X-Forwarded-For",
-          "X-Forwarded-Host",
-          "X-Forwarded-Prefix",
-          "X-Forwarded-Proto",
-          "X-Real-IP");
 
   private final BearerTokenResolver header = new DefaultBearerTokenResolver();
   private final Access access;
@@ -80,21 +65,16 @@ final class KeyFilter extends OncePerRequestFilter {
     String key = null;
     Authentication client;
     try {
-      key = access.isOpen() || Access.isForwarded(request) ? null : keyOf(request);
-      client = key == null ? withoutKeyHeader(request) : byKey(key, request);
+      key = access.isOpen() || Access.isForwarded(request) ? null : header.resolve(request);
+      client = key == null ? withoutKey() : byKey(key, request);
     } catch (StoreAccessException unavailable) {
       String detail = unavailable.fault().sentence() + " Retry later, or use a key.";
       ProblemWriter.write(
           request, response, ProblemException.temporary(ProblemType.STORAGE_UNAVAILABLE, detail));
       return;
     } catch (AuthenticationException refused) {
-      // Some clients of compatible APIs insist on a key, so users enter a dummy. Treat it as no
-      // key.
-      client = withoutKey(request);
-      if (client == null) {
-        refuse(key, refused, request, response);
-        return;
-      }
+      refuse(key, refused, request, response);
+      return;
     }
     if (key != null && isGuessable(key, client)) {
       if (!awaitTurn(key, request, response)) {
@@ -109,16 +89,8 @@ final class KeyFilter extends OncePerRequestFilter {
     chain.doFilter(request, response);
   }
 
-  private @Nullable String keyOf(HttpServletRequest request) {
-    String key = header.resolve(request);
-    if (key == null && CompatibleApis.isDropInCall(request)) {
-      key = request.getHeader("X-Api-Key");
-    }
-    return key == null || key.isBlank() ? null : key;
-  }
-
-  private @Nullable Authentication withoutKeyHeader(HttpServletRequest request) {
-    return access.isOpen() ? Access.everyone() : withoutKey(request);
+  private @Nullable Authentication withoutKey() {
+    return access.isOpen() ? Access.everyone() : null;
   }
 
   private Authentication byKey(String key, HttpServletRequest request) {
@@ -195,37 +167,5 @@ final class KeyFilter extends OncePerRequestFilter {
         ProblemException.temporary(
             ProblemType.OVERLOADED, "Too many wrong keys come from your address. Retry later."));
     return false;
-  }
-
-  /**
-   * Authenticates a local drop-in call without a key, if {@code open-models} allows it. Other calls
-   * get null, so this client cannot reach the jobs API.
-   */
-  private @Nullable Authentication withoutKey(HttpServletRequest request) {
-    return access.areModelsOpen()
-            && CompatibleApis.isDropInCall(request)
-            && isFromThisMachine(request)
-        ? Access.authenticated(LOCAL_CLIENT, Right.SUBMIT)
-        : null;
-  }
-
-  /**
-   * Whether the client is on this machine. A local reverse proxy also connects over loopback, so
-   * the host name and the proxy headers are checked too.
-   */
-  private static boolean isFromThisMachine(HttpServletRequest request) {
-    return !Access.isForwarded(request)
-        && isLoopback(request.getRemoteAddr())
-        && isLoopback(request.getLocalAddr())
-        && isLoopback(request.getServerName())
-        && PROXY_HEADERS.stream().allMatch(name -> request.getHeader(name) == null);
-  }
-
-  private static boolean isLoopback(String host) {
-    try {
-      return host.equalsIgnoreCase("localhost") || InetAddress.ofLiteral(host).isLoopbackAddress();
-    } catch (IllegalArgumentException name) {
-      return false;
-    }
   }
 }

@@ -42,7 +42,7 @@ public record KeyProofs(PeerId requester, PeerId forwarder, JobId job) {
    */
   public List<String> ofAdministrators(Access access, String client) {
     return access.keys().stream()
-        .filter(key -> key.right() == Right.ADMIN)
+        .filter(key -> key.right() == AccessLevel.ADMIN)
         .limit(MAX_COUNT)
         .map(key -> proof(key.digest(), client))
         .toList();
@@ -61,15 +61,15 @@ public record KeyProofs(PeerId requester, PeerId forwarder, JobId job) {
       if (contains(proofs, proof(key.digest(), ""))) {
         return Optional.of(proven(key.name(), key.right(), key));
       }
-      if (key.right() == Right.ADMIN && contains(proofs, proof(key.digest(), client))) {
-        return Optional.of(proven(client, Right.SUBMIT, key));
+      if (key.right() == AccessLevel.ADMIN && contains(proofs, proof(key.digest(), client))) {
+        return Optional.of(proven(client, AccessLevel.SUBMIT, key));
       }
     }
     return Optional.empty();
   }
 
   /** The credentials of the result are the digest of the key whose proof was valid. */
-  private static Authentication proven(String name, Right right, Access.HashedKey key) {
+  private static Authentication proven(String name, AccessLevel right, Access.HashedKey key) {
     return new PreAuthenticatedAuthenticationToken(name, key.digest(), right.authorities());
   }
 

@@ -3,6 +3,7 @@ package io.grapevine.rest.access;
 import io.grapevine.rest.access.KeyAuthentication.Evidence;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import jakarta.annotation.security.PermitAll;
 import java.util.List;
 import java.util.Optional;
 import org.springframework.http.HttpStatus;
@@ -26,22 +27,29 @@ final class SessionController {
   private final Access access;
   private final Tokens tokens;
 
-  private final boolean acceptsAdminKeys;
+  private final boolean isDashboard;
 
-  SessionController(Access access, Tokens tokens, Optional<AdminKeyLogin> adminKeyLogin) {
+  SessionController(Access access, Tokens tokens, Optional<DashboardMode> dashboardMode) {
     this.access = access;
     this.tokens = tokens;
-    this.acceptsAdminKeys = adminKeyLogin.isPresent();
+    this.isDashboard = dashboardMode.isPresent();
+  }
+
+  /** Tells the web UI which instructions to show for logging in and for adding a machine. */
+  @GetMapping(path = "/page/dashboard.json", produces = MediaType.APPLICATION_JSON_VALUE)
+  @PermitAll
+  boolean isDashboard() {
+    return isDashboard;
   }
 
   @GetMapping(path = "/api/v1/session", produces = MediaType.APPLICATION_JSON_VALUE)
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   Session find(Authentication client) {
     return Session.of(client);
   }
 
   @PostMapping(path = LINKS, produces = MediaType.APPLICATION_JSON_VALUE)
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   LoginLink link(Authentication client) {
     if (client instanceof KeyAuthentication holder) {
       return new LoginLink(tokens.link(holder));
@@ -55,7 +63,7 @@ final class SessionController {
   }
 
   @PostMapping(path = TOKENS, produces = MediaType.APPLICATION_JSON_VALUE)
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   LoginToken logIn(
       Authentication client,
       @RequestHeader(name = "Authorization", defaultValue = "") String authorization) {
@@ -63,7 +71,9 @@ final class SessionController {
     if (!(client instanceof KeyAuthentication holder) || holder.evidence == Evidence.TOKEN) {
       return new LoginToken(access.isOpen() ? "" : bearer(authorization));
     }
-    if (holder.evidence == Evidence.KEY && holder.key.right() == Right.ADMIN && !acceptsAdminKeys) {
+    if (holder.evidence == Evidence.KEY
+        && holder.key.right() == AccessLevel.ADMIN
+        && !isDashboard) {
       throw ProblemException.of(
           ProblemType.INVALID_REQUEST,
           "The key of an administrator does not belong into a browser. Get a link instead:"
@@ -73,7 +83,7 @@ final class SessionController {
   }
 
   @DeleteMapping(TOKENS)
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void logOut(Authentication client) {
     if (client instanceof KeyAuthentication holder) {

@@ -1,7 +1,6 @@
 package io.grapevine.rest.binding;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.DurationText;
@@ -265,11 +264,8 @@ final class RequestModule extends SimpleModule {
         ValueDeserializer<?> usual) {
       Object[] constants = type.getRawClass().getEnumConstants();
       List<String> names = Stream.of(constants).map(Object::toString).toList();
-      // LIVE is read only so that a shown job can be sent back. It does not make a job live.
-      List<String> offered =
-          Stream.of(constants).filter(it -> it != Delivery.LIVE).map(Object::toString).toList();
       return text(
-          "must be " + enumerate(offered, "or"),
+          "must be " + enumerate(names, "or"),
           name -> names.contains(name) ? constants[names.indexOf(name)] : null);
     }
   }

@@ -10,9 +10,9 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
 import io.grapevine.rest.Parameters;
+import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Forwardable;
 import io.grapevine.rest.access.Requires;
-import io.grapevine.rest.access.Right;
 import io.grapevine.rest.model.BatchView;
 import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.model.SubmissionView;
@@ -37,13 +37,10 @@ import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 
-/**
- * Batches: submit, look up, list, cancel. The controller of a {@link BatchKind} delegates to the
- * public methods.
- */
+/** Batches: submit, look up, list, cancel. */
 @RestController
 @RequestMapping(produces = MediaType.APPLICATION_JSON_VALUE)
-public final class BatchController {
+final class BatchController {
   static final String PATH = "/api/v1/batches";
 
   private final JobReader store;
@@ -66,62 +63,59 @@ public final class BatchController {
   }
 
   @PostMapping(path = PATH, consumes = MediaType.APPLICATION_JSON_VALUE)
-  @Requires(Right.SUBMIT)
+  @Requires(AccessLevel.SUBMIT)
   ResponseEntity<SubmissionView<BatchView>> submitDocument(
       @RequestBody BatchItems batch,
       SubmissionParameters parameters,
       @RequestHeader("Prefer") @Nullable String prefer) {
-    return submit(batch.type(), batch.content(), parameters, prefer, PATH);
+    return submit(batch.type(), batch.content(), parameters, prefer);
   }
 
   /** Submits a batch whose body is nothing but payloads, one on each line. */
   @PostMapping(path = PATH, consumes = ListTypes.ITEMS)
-  @Requires(Right.SUBMIT)
+  @Requires(AccessLevel.SUBMIT)
   ResponseEntity<SubmissionView<BatchView>> submitLines(
       @RequestBody(required = false) @Nullable ByteArrayResource lines,
       SubmissionParameters parameters,
       @RequestHeader("Prefer") @Nullable String prefer) {
     Content items = BatchItems.ofLines(lines == null ? new byte[0] : lines.getByteArray());
-    return submit(null, items, parameters, prefer, PATH);
+    return submit(null, items, parameters, prefer);
   }
 
   /** Submits a batch of any size, whose items may be files. */
   @PostMapping(path = PATH, consumes = ListTypes.CHILDREN)
-  @Requires(Right.SUBMIT)
+  @Requires(AccessLevel.SUBMIT)
   ResponseEntity<SubmissionView<BatchView>> submitList(
       SubmissionParameters parameters,
       SubmissionArguments.SpooledBody list,
       @RequestHeader("Prefer") @Nullable String prefer)
       throws IOException {
-    return submit(
-        null, Content.of(ListTypes.CHILDREN, list.bytes(), () -> {}), parameters, prefer, PATH);
+    return submit(null, Content.of(ListTypes.CHILDREN, list.bytes(), () -> {}), parameters, prefer);
   }
 
   /**
-   * Submits a batch, also one of a {@link BatchKind}, with the options in the query of the request.
+   * Submits a batch with the options in the query of the request.
    *
    * @param type absent if the query has to name it
-   * @param path the collection of this kind of batch
    */
-  public ResponseEntity<SubmissionView<BatchView>> submit(
+  private ResponseEntity<SubmissionView<BatchView>> submit(
       @Nullable WorkType type,
       Content items,
       SubmissionParameters parameters,
-      @Nullable String prefer,
-      String path) {
+      @Nullable String prefer) {
     JobRequest batch = reader.fromQuery(parameters, type, items);
-    return submissions.submit(batch, prefer, path, views::batch, views::acceptedBatch);
+    return submissions.submit(batch, prefer, PATH, views::batch, views::acceptedBatch);
   }
 
   @GetMapping(PATH + "/{id}")
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   @Forwardable
-  public BatchView find(@PathVariable JobId id) {
+  BatchView find(@PathVariable JobId id) {
     return views.batch(batch(id));
   }
 
   @GetMapping(PATH)
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   PageView<BatchView> list(
       @RequestParam @Nullable WorkType type,
       @RequestParam(defaultValue = Parameters.LIMIT_DEFAULT) @Min(1) @Max(Parameters.MAX_LIMIT)
@@ -151,10 +145,10 @@ public final class BatchController {
 
   /** Cancels a batch, and shows it. */
   @PostMapping(PATH + "/{id}/cancel")
-  @Requires(Right.SUBMIT)
+  @Requires(AccessLevel.SUBMIT)
   @Forwardable
   @ResponseStatus(HttpStatus.ACCEPTED)
-  public BatchView cancel(@PathVariable JobId id) {
+  BatchView cancel(@PathVariable JobId id) {
     return views.batch(
         submissions
             .cancel(batch(id).id())

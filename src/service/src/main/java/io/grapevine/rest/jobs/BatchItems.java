@@ -3,6 +3,7 @@ package io.grapevine.rest.jobs;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.ChildList;
+import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.job.CommonMembers;
 import io.grapevine.job.Content;
@@ -32,8 +33,6 @@ record BatchItems(
     @Nullable RawJson common,
     @NotNull(message = "is required: a list of payloads") List<RawJson> items)
     implements RequestRecord {
-  /** The maximum number of items in one request. */
-  private static final int MAX_COUNT = 100_000;
 
   /**
    * Reads a body with one item per line.
@@ -112,8 +111,8 @@ record BatchItems(
     }
 
     private @Nullable String objection(String text, byte[] own) {
-      if (count == MAX_COUNT) {
-        return "is one too many: a batch has at most " + MAX_COUNT;
+      if (count == JobTrees.MAX_JOBS) {
+        return "is one too many: a batch has at most " + JobTrees.MAX_JOBS;
       }
       if (common != null && !text.startsWith("{")) {
         return "must be an object, since the batch has common members";

@@ -17,9 +17,9 @@ import io.grapevine.limits.Comparables;
 import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.RestProperties;
+import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Forwardable;
 import io.grapevine.rest.access.Requires;
-import io.grapevine.rest.access.Right;
 import jakarta.servlet.http.HttpServletResponse;
 import jakarta.validation.constraints.Min;
 import java.io.IOException;
@@ -42,7 +42,7 @@ import org.springframework.web.bind.annotation.RestController;
  * which they have ended.
  */
 @RestController
-public final class BatchResultsController {
+final class BatchResultsController {
   private static final Duration FIRST_PAUSE = Duration.ofMillis(50);
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(2);
 
@@ -62,11 +62,10 @@ public final class BatchResultsController {
     this.heartbeat = properties.eventStreamHeartbeat();
   }
 
-  /** Writes the lines of a batch. The controller of a {@link BatchKind} delegates to this. */
   @GetMapping(path = BatchController.PATH + "/{id}/results", produces = ListTypes.ITEMS)
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   @Forwardable
-  public void results(
+  void results(
       @PathVariable JobId id,
       @RequestParam(defaultValue = "false") boolean follow,
       @RequestParam(defaultValue = "false") boolean failed,
@@ -143,7 +142,6 @@ public final class BatchResultsController {
     write("{\"item\":" + child.place(), out);
     Failure failure = child.failure();
     if (failure != null) {
-      write(child.key() == null ? "" : ",\"url\":" + JsonText.quoted(child.key()), out);
       write(
           ",\"failure\":{\"code\":\"%s\",\"detail\":%s,\"retryable\":%s}"
               .formatted(failure.code(), JsonText.quoted(failure.detail()), failure.retryable()),

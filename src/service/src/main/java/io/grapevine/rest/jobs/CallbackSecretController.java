@@ -2,8 +2,8 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.access.Access;
+import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Requires;
-import io.grapevine.rest.access.Right;
 import org.springframework.http.CacheControl;
 import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
@@ -20,7 +20,7 @@ final class CallbackSecretController {
   }
 
   @GetMapping(path = "/api/v1/session/callback-secret", produces = MediaType.APPLICATION_JSON_VALUE)
-  @Requires(Right.SUBMIT)
+  @Requires(AccessLevel.SUBMIT)
   ResponseEntity<CallbackSecret> find(ApiClient client) {
     return ResponseEntity.ok()
         .cacheControl(CacheControl.noStore())

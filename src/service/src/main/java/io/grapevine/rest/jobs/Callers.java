@@ -8,9 +8,9 @@ import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.Access;
+import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.AccessRules;
 import io.grapevine.rest.access.KeyProofs;
-import io.grapevine.rest.access.Right;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -46,7 +46,7 @@ public final class Callers {
     if (Access.isForwarded(request) || !(request.getUserPrincipal() instanceof Authentication by)) {
       return new Caller(Set.of(), false);
     }
-    return Right.ADMIN.isGrantedTo(by) ? Caller.ADMINISTRATOR : Caller.local(name(request));
+    return AccessLevel.ADMIN.isGrantedTo(by) ? Caller.ADMINISTRATOR : Caller.local(name(request));
   }
 
   private static String name(HttpServletRequest request) {
@@ -72,7 +72,7 @@ public final class Callers {
         // The bearer may be a token that stands for the key.
         headers.put(PeerHttp.PROOF, proofs.ofDigest(key));
       } else if (client.getName().startsWith(Client.SUBJECT)) {
-        String subject = Right.ADMIN.isGrantedTo(client) ? "" : name(request);
+        String subject = AccessLevel.ADMIN.isGrantedTo(client) ? "" : name(request);
         headers.put(PeerHttp.PROOF, String.join(",", proofs.ofAdministrators(access, subject)));
       }
     }
@@ -98,7 +98,7 @@ public final class Callers {
       }
       names.add(new Client(stated, forwarder));
     }
-    Right needed = rules.neededFor(request);
+    AccessLevel needed = rules.neededFor(request);
     Optional<Authentication> proven =
         new KeyProofs(self, forwarder, job)
             .check(access, request)
@@ -107,6 +107,6 @@ public final class Callers {
       response.setHeader(PeerHttp.PROOF, "accepted");
       names.add(Client.local(proven.get().getName()));
     }
-    return new Caller(names, proven.filter(Right.ADMIN::isGrantedTo).isPresent());
+    return new Caller(names, proven.filter(AccessLevel.ADMIN::isGrantedTo).isPresent());
   }
 }

@@ -8,7 +8,6 @@ import io.grapevine.membership.NetworkMembers;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.access.AccessRules;
-import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -25,11 +24,6 @@ class ForwardedCallsConfiguration {
   }
 
   @Bean
-  BatchKinds batchKinds(ObjectProvider<BatchKind> kinds) {
-    return new BatchKinds(kinds.orderedStream().toList());
-  }
-
-  @Bean
   RequesterForwarding requesterForwarding(
       PeerNames names,
       JobViews views,
@@ -37,9 +31,8 @@ class ForwardedCallsConfiguration {
       PeerHttp peers,
       Callers callers,
       AccessRules rules,
-      BatchKinds kinds,
       RestProperties properties) {
-    return new RequesterForwarding(names, views, members, peers, callers, rules, kinds, properties);
+    return new RequesterForwarding(names, views, members, peers, callers, rules, properties);
   }
 
   @Bean

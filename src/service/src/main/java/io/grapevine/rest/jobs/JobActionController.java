@@ -14,9 +14,9 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.rest.Parameters;
+import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Forwardable;
 import io.grapevine.rest.access.Requires;
-import io.grapevine.rest.access.Right;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
@@ -139,7 +139,7 @@ final class JobActionController {
   }
 
   @PostMapping("/{id}/retry")
-  @Requires(Right.SUBMIT)
+  @Requires(AccessLevel.SUBMIT)
   @Forwardable
   ResponseEntity<JobView> retry(
       @PathVariable JobId id, SubmissionParameters changes, Caller caller) {
@@ -157,7 +157,7 @@ final class JobActionController {
    * that were already retried do not match, so repeating the call continues with the next ones.
    */
   @PostMapping("/retry")
-  @Requires(Right.SUBMIT)
+  @Requires(AccessLevel.SUBMIT)
   @ResponseStatus(HttpStatus.ACCEPTED)
   Changes retryAll(
       JobFilter filter,
@@ -207,7 +207,7 @@ final class JobActionController {
   }
 
   @PostMapping("/cancel")
-  @Requires(Right.SUBMIT)
+  @Requires(AccessLevel.SUBMIT)
   @ResponseStatus(HttpStatus.ACCEPTED)
   Changes cancelAll(
       JobFilter filter,
@@ -232,7 +232,7 @@ final class JobActionController {
   }
 
   @PostMapping("/{id}/run")
-  @Requires(Right.SUBMIT)
+  @Requires(AccessLevel.SUBMIT)
   @Forwardable
   @ResponseStatus(HttpStatus.ACCEPTED)
   JobView runNow(@PathVariable JobId id, Caller caller) {
@@ -248,7 +248,7 @@ final class JobActionController {
   }
 
   @DeleteMapping("/{id}")
-  @Requires(Right.SUBMIT)
+  @Requires(AccessLevel.SUBMIT)
   @Forwardable
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void delete(@PathVariable JobId id, Caller caller) {
@@ -260,7 +260,7 @@ final class JobActionController {
   }
 
   @PostMapping("/delete")
-  @Requires(Right.SUBMIT)
+  @Requires(AccessLevel.SUBMIT)
   Changes deleteAll(
       JobFilter filter,
       @Valid Range range,
@@ -380,7 +380,7 @@ final class JobActionController {
   private Job retry(Job dead, JobOptions changes, Caller caller) {
     requireSubmitter(dead, caller);
     try {
-      return new Retries(service, store).retry(dead, changes, submissions::accept);
+      return new Retries(store).retry(dead, changes, submissions::accept);
     } catch (Retries.NotRetriedException refused) {
       throw ProblemException.of(ProblemType.NOT_RETRIED, String.valueOf(refused.getMessage()));
     }

@@ -12,9 +12,9 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.Parameters;
+import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Forwardable;
 import io.grapevine.rest.access.Requires;
-import io.grapevine.rest.access.Right;
 import io.grapevine.rest.binding.RequestRecord;
 import io.grapevine.rest.model.JobSubmission;
 import io.grapevine.rest.model.JobView;
@@ -76,14 +76,14 @@ final class JobController {
 
   /** Submits a job, which {@link SubmissionArguments} has read from the body and validated. */
   @PostMapping(consumes = MediaType.APPLICATION_JSON_VALUE)
-  @Requires(Right.SUBMIT)
+  @Requires(AccessLevel.SUBMIT)
   ResponseEntity<SubmissionView<JobView>> submit(
       JobRequest job, @RequestHeader("Prefer") @Nullable String prefer) {
     return submissions.submit(job, prefer, PATH, views::full, views::accepted);
   }
 
   @PostMapping(path = "/bulk", consumes = MediaType.APPLICATION_JSON_VALUE)
-  @Requires(Right.SUBMIT)
+  @Requires(AccessLevel.SUBMIT)
   @ResponseStatus(HttpStatus.ACCEPTED)
   Bulk submitAll(
       @RequestBody JobList body,
@@ -124,7 +124,7 @@ final class JobController {
   }
 
   @GetMapping
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   PageView<JobView> list(
       JobFilter filter,
       @RequestParam @Nullable JobId parent,
@@ -154,7 +154,7 @@ final class JobController {
    * Returns a job. A client without access to it gets only the broadcast outcome, which is public.
    */
   @GetMapping("/{id}")
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   @Forwardable
   JobView find(@PathVariable JobId id, Caller caller) {
     return store
@@ -166,7 +166,7 @@ final class JobController {
   }
 
   @PostMapping("/{id}/cancel")
-  @Requires(Right.SUBMIT)
+  @Requires(AccessLevel.SUBMIT)
   @Forwardable
   @ResponseStatus(HttpStatus.ACCEPTED)
   JobView cancel(@PathVariable JobId id) {

@@ -9,9 +9,9 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;
 import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.Parameters;
+import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Forwardable;
 import io.grapevine.rest.access.Requires;
-import io.grapevine.rest.access.Right;
 import io.grapevine.rest.model.JobEventView;
 import io.grapevine.rest.model.JobTimeline;
 import io.grapevine.rest.model.PageView;
@@ -52,7 +52,7 @@ final class JobEventsController {
   @GetMapping(
       path = JobController.PATH + "/{id}/events",
       produces = {MediaType.APPLICATION_JSON_VALUE, MediaType.TEXT_EVENT_STREAM_VALUE})
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   @Forwardable
   @Nullable ResponseEntity<PageView<JobEventView>> events(
       @PathVariable JobId id,
@@ -94,7 +94,7 @@ final class JobEventsController {
   }
 
   @GetMapping(path = JobController.PATH + "/events", produces = MediaType.TEXT_EVENT_STREAM_VALUE)
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   void follow(
       @RequestParam @Nullable WorkType type,
       @RequestParam @Nullable String worker,

@@ -10,9 +10,9 @@ import io.grapevine.job.LogPiece;
 import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.ClientConnection;
 import io.grapevine.rest.Parameters;
+import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Forwardable;
 import io.grapevine.rest.access.Requires;
-import io.grapevine.rest.access.Right;
 import jakarta.servlet.http.HttpServletResponse;
 import jakarta.validation.constraints.Min;
 import java.io.IOException;
@@ -47,7 +47,7 @@ final class JobLogController {
   }
 
   @GetMapping(JobController.PATH + "/{id}/log")
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   @Forwardable
   void log(
       @PathVariable JobId id,

@@ -9,9 +9,9 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.Parameters;
+import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Forwardable;
 import io.grapevine.rest.access.Requires;
-import io.grapevine.rest.access.Right;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import jakarta.servlet.http.HttpServletResponse;
@@ -57,7 +57,7 @@ final class JobResultController {
   }
 
   @GetMapping(JobController.PATH + "/{id}/result")
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   @Forwardable
   ResponseEntity<Resource> result(
       @PathVariable JobId id,
@@ -70,7 +70,7 @@ final class JobResultController {
   }
 
   @GetMapping(JobController.PATH + "/{id}/payload")
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   @Forwardable
   ResponseEntity<Resource> payload(
       @PathVariable JobId id,

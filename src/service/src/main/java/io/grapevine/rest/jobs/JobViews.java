@@ -11,21 +11,18 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.Refusal;
 import io.grapevine.job.WaitReason;
 import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.rest.model.BatchView;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.JobView.Circumstances;
-import io.grapevine.rest.model.LeftOutView;
 import io.grapevine.rest.model.ResultView;
 import io.grapevine.rest.model.WaitText;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
 
 /** Renders jobs and batches for clients. */
@@ -36,20 +33,11 @@ final class JobViews {
   private final OutcomeLedger ledger;
   private final PeerNames names;
 
-  private final BatchKinds kinds;
-
-  JobViews(
-      CoordinationService service,
-      JobReader store,
-      OutcomeLedger ledger,
-      PeerNames names,
-      BatchKinds kinds) {
+  JobViews(CoordinationService service, JobReader store, OutcomeLedger ledger, PeerNames names) {
     this.service = service;
     this.store = store;
     this.ledger = ledger;
     this.names = names;
-
-    this.kinds = kinds;
   }
 
   /** The job as lists show it, without its result. */
@@ -150,12 +138,13 @@ final class JobViews {
                 .payload(batch.id())
                 .map(items -> unstarted(batch, items))
                 .orElse(JobTrees.Counts.NONE);
-    return view(batch, counts, now.waitsFor(), now.refusals(), callback);
+    return BatchView.of(batch, counts, now.waitsFor(), now.refusals(), callback, names);
   }
 
   /** A batch that was accepted, before it has any children. */
   BatchView acceptedBatch(Job batch) {
-    return view(batch, unstarted(batch, batch.spec().payload()), null, List.of(), null);
+    return BatchView.of(
+        batch, unstarted(batch, batch.spec().payload()), null, List.of(), null, names);
   }
 
   private static JobTrees.Counts unstarted(Job batch, Content list) {
@@ -168,24 +157,6 @@ final class JobViews {
     } catch (IOException _) {
       // A store that fails must not hide that the batch was accepted.
     }
-    return new JobTrees.Counts(items, 0, 0, 0, null, List.of());
-  }
-
-  private BatchView view(
-      Job batch,
-      JobTrees.Counts progress,
-      @Nullable String waitsFor,
-      List<Refusal> refusals,
-      @Nullable CallbackStatus callback) {
-    Optional<BatchKind> kind = kinds.of(batch.spec().payload());
-    List<LeftOutView> leftOut =
-        progress.leftOut().stream()
-            .map(
-                part ->
-                    LeftOutView.of(
-                        part, kind.flatMap(it -> it.explain(part.reason())).orElse(null)))
-            .toList();
-    String name = kind.map(BatchKind::name).orElse("batch");
-    return BatchView.of(batch, name, progress, leftOut, waitsFor, refusals, callback, names);
+    return new JobTrees.Counts(items, 0, 0, 0, null);
   }
 }

@@ -6,8 +6,8 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.ledger.OutcomeQuery;
+import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Requires;
-import io.grapevine.rest.access.Right;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -63,7 +63,7 @@ final class QueueActivityController {
   }
 
   @GetMapping(path = "/api/v1/activity/queues", produces = MediaType.APPLICATION_JSON_VALUE)
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   synchronized Hour lastHour() {
     long began = System.nanoTime();
     if (began - staleAt >= 0) {

@@ -5,8 +5,8 @@ import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Queues;
 import io.grapevine.job.WorkType;
 import io.grapevine.rest.Parameters;
+import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Requires;
-import io.grapevine.rest.access.Right;
 import io.grapevine.rest.binding.RequestRecord;
 import io.grapevine.rest.model.JobSubmission;
 import io.grapevine.rest.model.PageView;
@@ -157,7 +157,7 @@ final class QueueController {
   }
 
   @GetMapping
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   PageView<QueueView> list(
       @RequestParam(defaultValue = "1000") @Min(1) @Max(Parameters.MAX_LIMIT) int limit,
       @RequestParam @Nullable WorkType cursor) {
@@ -174,7 +174,7 @@ final class QueueController {
   }
 
   @PutMapping(path = "/{type}", consumes = MediaType.APPLICATION_JSON_VALUE)
-  @Requires(Right.ADMIN)
+  @Requires(AccessLevel.ADMIN)
   QueueView change(@PathVariable WorkType type, @RequestBody QueueChange change) {
     if (change.defaults() != null) {
       queues.setDefaults(type, change.defaults().toDefaults());

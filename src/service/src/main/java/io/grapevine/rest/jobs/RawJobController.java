@@ -2,8 +2,8 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.job.WorkType;
+import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Requires;
-import io.grapevine.rest.access.Right;
 import io.grapevine.rest.jobs.SubmissionArguments.SpooledBody;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.SubmissionView;
@@ -30,7 +30,7 @@ final class RawJobController {
   }
 
   @PostMapping(path = "/api/v1/queues/{type}/jobs", produces = MediaType.APPLICATION_JSON_VALUE)
-  @Requires(Right.SUBMIT)
+  @Requires(AccessLevel.SUBMIT)
   ResponseEntity<SubmissionView<JobView>> submit(
       @PathVariable WorkType type,
       SubmissionParameters options,

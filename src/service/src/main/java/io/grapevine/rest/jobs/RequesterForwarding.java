@@ -69,7 +69,6 @@ final class RequesterForwarding implements UnknownKeys {
   private final PeerHttp peers;
   private final Callers callers;
   private final AccessRules rules;
-  private final BatchKinds kinds;
   private final Duration maxWait;
   private final int maxPermits;
   private final Semaphore permits;
@@ -82,7 +81,6 @@ final class RequesterForwarding implements UnknownKeys {
       PeerHttp peers,
       Callers callers,
       AccessRules rules,
-      BatchKinds kinds,
       RestProperties properties) {
     this.names = names;
     this.views = views;
@@ -90,7 +88,6 @@ final class RequesterForwarding implements UnknownKeys {
     this.peers = peers;
     this.callers = callers;
     this.rules = rules;
-    this.kinds = kinds;
     this.maxWait = properties.maxWait();
     this.maxPermits = properties.maxEventStreams();
     this.permits = new Semaphore(maxPermits);
@@ -242,7 +239,7 @@ final class RequesterForwarding implements UnknownKeys {
     }
     Optional<Duration> wait = WaitPreference.remaining(request, maxWait).filter(_ -> mayWait);
     headers.compute("Prefer", (_, _) -> wait.map(WaitPreference::format).orElse(null));
-    String path = path(request);
+    String path = request.getServletPath();
     String query = request.getQueryString();
     return peers.call(
         requester,
@@ -250,14 +247,6 @@ final class RequesterForwarding implements UnknownKeys {
         query == null ? path : path + "?" + query,
         headers,
         RESPONSE_LIMIT.plus(wait.orElse(Duration.ZERO)));
-  }
-
-  /**
-   * The decoded path to forward. Batch paths are made generic, since the other peer may lack this
-   * kind of batch.
-   */
-  private String path(HttpServletRequest request) {
-    return kinds.asBatchPath(request.getServletPath());
   }
 
   /** Sends the requester's response to the client. */

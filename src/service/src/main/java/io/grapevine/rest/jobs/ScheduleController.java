@@ -15,8 +15,8 @@ import io.grapevine.job.data.WellFormedText;
 import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.Access;
+import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Requires;
-import io.grapevine.rest.access.Right;
 import io.grapevine.rest.binding.RequestRecord;
 import io.grapevine.rest.model.JobSubmission;
 import io.grapevine.rest.model.JobView;
@@ -72,7 +72,6 @@ final class ScheduleController {
 
   private final ScheduleService schedules;
   private final SubmissionReader reader;
-  private final Submissions submissions;
   private final WorkCatalog catalog;
   private final JobViews views;
 
@@ -110,20 +109,15 @@ final class ScheduleController {
   }
 
   ScheduleController(
-      ScheduleService schedules,
-      SubmissionReader reader,
-      Submissions submissions,
-      WorkCatalog catalog,
-      JobViews views) {
+      ScheduleService schedules, SubmissionReader reader, WorkCatalog catalog, JobViews views) {
     this.views = views;
     this.schedules = schedules;
     this.reader = reader;
-    this.submissions = submissions;
     this.catalog = catalog;
   }
 
   @PutMapping(path = "/{name}", consumes = MediaType.APPLICATION_JSON_VALUE)
-  @Requires(Right.SUBMIT)
+  @Requires(AccessLevel.SUBMIT)
   ResponseEntity<ScheduleView> put(
       @PathVariable String name,
       @RequestBody ScheduleSubmission body,
@@ -142,13 +136,12 @@ final class ScheduleController {
     Schedule.Origin origin =
         owner.equals(client.name()) ? originOfCaller() : schedule(name, owner).origin();
     JobRequest job = reader.jobAt("/job", body.job(), owner, null);
-    submissions.checkPolicies(job);
     return switch (schedules.put(name, body.toCron(), job, origin, body.paused())) {
       case ScheduleService.Stored(Schedule schedule, boolean isNew) ->
           ResponseEntity.status(isNew ? HttpStatus.CREATED : HttpStatus.OK).body(view(schedule));
 
       case ScheduleService.Refused(Submission reason) ->
-          throw submissions.refusal(reason, job, "/job");
+          throw Submissions.refusal(reason, job, "/job");
     };
   }
 
@@ -159,7 +152,7 @@ final class ScheduleController {
   }
 
   @PostMapping("/{name}/run")
-  @Requires(Right.SUBMIT)
+  @Requires(AccessLevel.SUBMIT)
   ResponseEntity<JobView> run(
       @PathVariable String name,
       @RequestParam @Nullable String submitter,
@@ -178,7 +171,7 @@ final class ScheduleController {
   }
 
   @GetMapping("/{name}")
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   ScheduleView find(
       @PathVariable String name,
       @RequestParam @Nullable String submitter,
@@ -188,7 +181,7 @@ final class ScheduleController {
   }
 
   @GetMapping
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   PageView<ScheduleView> list(
       @RequestParam(defaultValue = Parameters.LIMIT_DEFAULT) @Min(1) @Max(MAX_LIMIT) int limit,
       @RequestParam(defaultValue = "") String cursor,
@@ -207,7 +200,7 @@ final class ScheduleController {
   }
 
   @DeleteMapping(path = "/{name}", produces = MediaType.ALL_VALUE)
-  @Requires(Right.SUBMIT)
+  @Requires(AccessLevel.SUBMIT)
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void delete(
       @PathVariable String name,

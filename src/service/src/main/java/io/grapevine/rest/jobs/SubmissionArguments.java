@@ -15,6 +15,8 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.http.converter.HttpMessageNotReadableException;
 import org.springframework.http.server.ServletServerHttpRequest;
+import org.springframework.web.context.request.RequestAttributes;
+import org.springframework.web.context.request.RequestContextHolder;
 
 /**
  * Turns submissions into the arguments of controllers. The body of a job may have any size, so a
@@ -26,8 +28,8 @@ class SubmissionArguments {
   private final Spool spool;
   private final String clientHeader;
 
-  /** A body of any size. Its files are deleted after the request, unless they pass to a job. */
-  record SpooledBody(Bytes bytes, Spool.Scope files) {}
+  /** A body of any size. Its files are deleted after the request. */
+  record SpooledBody(Bytes bytes) {}
 
   SubmissionArguments(JobReader store, Spool spool, RestProperties properties) {
     this.store = store;
@@ -65,12 +67,14 @@ class SubmissionArguments {
   private SpooledBody receive(HttpServletRequest request) throws Spool.FullException {
     String client = client(request);
     Spool.Scope files = spool.openFor(Access.shareOf(request), () -> store.bytesStoredBy(client));
-    ArgumentResolver.closeAfterRequest(files);
+    // The files are closed when the request ends, however it ends.
+    RequestContextHolder.currentRequestAttributes()
+        .registerDestructionCallback("spooledBody", files::close, RequestAttributes.SCOPE_REQUEST);
     try {
       long declared = request.getContentLengthLong();
       files.requireRoom(declared);
       Bytes body = files.read(request.getInputStream(), declared < 0 ? Long.MAX_VALUE : declared);
-      return new SpooledBody(body, files);
+      return new SpooledBody(body);
     } catch (Spool.FullException full) {
       throw full;
     } catch (IOException broken) {

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * What the submission of a batch or a raw payload says outside of its body. The options are in the
  * query, since the body is taken.
  */
-public record SubmissionParameters(
+record SubmissionParameters(
     Map<String, String[]> query,
     @Nullable String contentType,
     String client,

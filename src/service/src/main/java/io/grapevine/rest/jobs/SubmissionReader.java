@@ -6,7 +6,6 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
@@ -117,29 +116,6 @@ final class SubmissionReader {
       LargeJob.checkValue(body);
     }
     return fromQuery(query, type, Content.of(ListTypes.plainMediaType(mediaType), body, () -> {}));
-  }
-
-  /**
-   * Reads a job with live delivery.
-   *
-   * @throws ProblemException if the body is not a job, or must not run twice
-   */
-  JobRequest liveJob(Bytes body, String client) throws IOException {
-    JobRequest job = job(body, client, null);
-    if (job.options().delivery() == Delivery.AT_MOST_ONCE) {
-      throw ValidationErrors.invalidJob(
-          "",
-          List.of(
-              new PayloadError(
-                  "/delivery",
-                  "must be left out: until the first output, a live job may run twice")));
-    }
-    return new JobRequest(
-        job.type(),
-        job.payload(),
-        job.options().toBuilder().delivery(Delivery.LIVE).build(),
-        client,
-        null);
   }
 
   /**

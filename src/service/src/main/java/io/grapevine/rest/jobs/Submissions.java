@@ -27,32 +27,19 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.http.ResponseEntity;
-import org.springframework.security.core.Authentication;
-import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.stereotype.Component;
 
 /**
  * Submits and cancels jobs and batches, and turns the answers of the service into HTTP responses.
  */
 @Component
-public final class Submissions {
-  /** Longest wait for the outcome of a live job that was cancelled. */
-  private static final Duration CANCELLATION_LIMIT = Duration.ofSeconds(5);
+final class Submissions {
 
   private final CoordinationService service;
-  private final BatchKinds kinds;
-  private final List<SubmissionPolicy> policies;
   private final Duration maxWait;
 
-  Submissions(
-      CoordinationService service,
-      RestProperties properties,
-      BatchKinds kinds,
-      ObjectProvider<SubmissionPolicy> policies) {
-    this.policies = policies.orderedStream().toList();
-    this.kinds = kinds;
+  Submissions(CoordinationService service, RestProperties properties) {
     this.service = service;
     this.maxWait = properties.maxWait();
   }
@@ -75,7 +62,6 @@ public final class Submissions {
       Function<Job, V> full,
       Function<Job, V> bare) {
     Optional<Duration> wait = WaitPreference.parse(prefer, maxWait);
-    checkPolicies(request);
     Submission answer = service.submit(request);
     Job accepted = accepted(answer, request);
     boolean isComplete;
@@ -104,8 +90,7 @@ public final class Submissions {
    * @throws ProblemException if it is not accepted
    */
   Job accept(JobRequest request) {
-    checkPolicies(request);
-    return acceptWithoutPolicy(request);
+    return accepted(service.submit(request), request);
   }
 
   /**
@@ -114,7 +99,6 @@ public final class Submissions {
    * @throws ProblemException if they are not accepted
    */
   BulkSubmission.Accepted acceptAll(List<JobRequest> requests) {
-    requests.forEach(this::checkPolicies);
     return switch (service.submitAll(requests)) {
       case BulkSubmission.Accepted all -> all;
       case BulkSubmission.Refused(int index, Submission reason) ->
@@ -122,32 +106,7 @@ public final class Submissions {
     };
   }
 
-  /**
-   * Like {@link #accept}, but skips the {@link SubmissionPolicy}, for a controller that has its own
-   * rules.
-   */
-  public Job acceptWithoutPolicy(JobRequest request) {
-    return accepted(service.submit(request), request);
-  }
-
-  /**
-   * Applies the policies of the request's work type for the authenticated client.
-   *
-   * @throws ProblemException if the client may not submit it
-   */
-  void checkPolicies(JobRequest request) {
-    checkPolicies(request, SecurityContextHolder.getContext().getAuthentication());
-  }
-
-  void checkPolicies(JobRequest request, @Nullable Authentication client) {
-    for (SubmissionPolicy policy : policies) {
-      if (policy.type().equals(request.type())) {
-        policy.check(request, client);
-      }
-    }
-  }
-
-  private Job accepted(Submission answer, JobRequest request) {
+  private static Job accepted(Submission answer, JobRequest request) {
     return switch (answer) {
       case Submission.Accepted(Job job) -> job;
       case Submission.Repeated(Job job) -> job;
@@ -160,7 +119,7 @@ public final class Submissions {
    *
    * @param pointer to the job in the body of the request
    */
-  ProblemException refusal(Submission answer, JobRequest request, String pointer) {
+  static ProblemException refusal(Submission answer, JobRequest request, String pointer) {
     return switch (answer) {
       case Submission.Accepted _, Submission.Repeated _ ->
           throw new IllegalArgumentException("the job was accepted");
@@ -195,11 +154,8 @@ public final class Submissions {
     };
   }
 
-  private ProblemException invalid(Content payload, List<PayloadError> errors, String pointer) {
-    Optional<BatchKind> kind = kinds.of(payload);
-    if (kind.isPresent()) {
-      return ValidationErrors.invalidJob("", kind.get().errorsOfSubmission(errors));
-    }
+  private static ProblemException invalid(
+      Content payload, List<PayloadError> errors, String pointer) {
     return ListTypes.isBatch(payload.mediaType())
         ? ValidationErrors.invalidItems(errors)
         : ValidationErrors.invalidJob(pointer + "/payload", errors);
@@ -227,9 +183,8 @@ public final class Submissions {
   }
 
   private Job cancelled(Cancellation answer) {
-    // The service has waited already, unless it is a live job.
-    Duration limit = answer.job().spec().isLive() ? CANCELLATION_LIMIT : Duration.ZERO;
-    Job job = answer.tooLate() ? answer.job() : awaited(answer.job(), limit);
+    // The answer has the job as it was before, so it is read again.
+    Job job = answer.tooLate() ? answer.job() : awaited(answer.job(), Duration.ZERO);
     if (answer.tooLate() || (job.status().isFinal() && job.status() != JobStatus.CANCELLED)) {
       throw ProblemException.of(
           ProblemType.JOB_FINISHED,

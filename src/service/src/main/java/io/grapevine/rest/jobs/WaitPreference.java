@@ -20,12 +20,9 @@ final class WaitPreference {
 
   private static final Pattern WAIT = Pattern.compile("wait\\s*=\\s*\"?(\\d{1,9})\"?(\\s*;.*)?");
 
-  /**
-   * The reads that support {@code Prefer: wait}. The last alternative matches batches, including
-   * the kinds that features add.
-   */
+  /** The reads that support {@code Prefer: wait}. */
   private static final Pattern WAITING_READS =
-      Pattern.compile("(GET|HEAD) /api/v1/(jobs/[^/]+(/result)?|[a-z]+/[0-9A-Fa-f-]{36})");
+      Pattern.compile("(GET|HEAD) /api/v1/(jobs/[^/]+(/result)?|batches/[^/]+)");
 
   private static final String DEADLINE = WaitPreference.class.getName() + ".deadline";
 

@@ -22,7 +22,6 @@ import org.jspecify.annotations.Nullable;
 public record BatchView(
     String id,
     String type,
-    String kind,
     JobStatus status,
     Map<String, String> labels,
     Instant submittedAt,
@@ -35,7 +34,6 @@ public record BatchView(
     int running,
     int succeeded,
     int failed,
-    List<LeftOutView> leftOut,
     @Nullable String waitsFor,
     List<RefusalView> refusals,
     @Nullable FailureView failure,
@@ -49,9 +47,7 @@ public record BatchView(
    */
   public static BatchView of(
       Job batch,
-      String kind,
       JobTrees.Counts progress,
-      List<LeftOutView> leftOut,
       @Nullable String waitsFor,
       List<Refusal> refusals,
       @Nullable CallbackStatus callback,
@@ -65,7 +61,6 @@ public record BatchView(
     return new BatchView(
         batch.id().toString(),
         batch.spec().type().name(),
-        kind,
         batch.status(),
         batch.spec().options().labels(),
         batch.submittedAt(),
@@ -78,7 +73,6 @@ public record BatchView(
         progress.running(),
         progress.succeeded(),
         failed,
-        leftOut,
         waitsFor,
         latest.values().stream().map(refusal -> RefusalView.of(refusal, names)).toList(),
         outcome == null || outcome.failure() == null ? null : FailureView.of(outcome.failure()),

@@ -219,7 +219,7 @@ public record JobSubmission(
         .requirements(requirements == null ? Requirements.NONE : requirements.toRequirements())
         .labels(requireNonNullElse(labels, Map.of()))
         .maxAttempts(maxAttempts)
-        .delivery(delivery == Delivery.AT_MOST_ONCE ? delivery : Delivery.AT_LEAST_ONCE)
+        .delivery(requireNonNullElse(delivery, Delivery.AT_LEAST_ONCE))
         .policy(policy)
         .priority(requireNonNullElse(priority, Priority.NORMAL))
         .runAt(runAt)

@@ -21,7 +21,7 @@ public final class Views {
   }
 
   /** Replaces the abbreviated peer ids in a failure text with machine names. */
-  public static String withNames(PeerNames names, Job job, String detail) {
+  static String withNames(PeerNames names, Job job, String detail) {
     String text = detail;
     for (Job.Attempt attempt : job.attempts()) {
       PeerId worker = attempt.worker();

@@ -5,14 +5,12 @@ import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;
-import io.grapevine.job.message.Subtype;
 import io.grapevine.job.selection.Load;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A known peer. */
@@ -21,10 +19,6 @@ public record WorkerView(
     @Nullable String name,
     List<String> workTypes,
     Map<String, String> obstacles,
-    List<String> models,
-    @Nullable String modelServer,
-    @Nullable Long freeMemoryMb,
-    @Nullable Long freeGpuMemoryMb,
     Map<String, String> attributes,
     @Nullable Load load,
     Instant lastSeen,
@@ -40,26 +34,6 @@ public record WorkerView(
     }
   }
 
-  /** The subtypes that a worker loads into its memory; see {@code Subtype} in peer.proto. */
-  private static List<String> loadable(Announcement said) {
-    return said.subtypes().stream()
-        .filter(subtype -> subtype.details().find("loaded").isPresent())
-        .map(Subtype::name)
-        .toList();
-  }
-
-  private static Stream<String> details(Announcement said, String name) {
-    return said.subtypes().stream().flatMap(subtype -> subtype.details().find(name).stream());
-  }
-
-  private static @Nullable Long free(Announcement said, String detail) {
-    return details(said, detail)
-        .filter(number -> number.matches("[0-9]{1,12}"))
-        .map(Long::valueOf)
-        .findFirst()
-        .orElse(null);
-  }
-
   public static WorkerView of(KnownPeer known, NetworkSnapshot network, PeerNames names) {
     Announcement said = known.announcement();
     Map<String, String> obstacles = new TreeMap<>();
@@ -70,10 +44,6 @@ public record WorkerView(
         Views.name(names, said.peer()),
         said.workTypes().stream().map(WorkType::name).toList(),
         obstacles,
-        loadable(said),
-        details(said, "server").findFirst().orElse(null),
-        free(said, "free-memory-mb"),
-        free(said, "free-gpu-memory-mb"),
         said.attributes().values(),
         said.load(),
         known.lastSeen(),

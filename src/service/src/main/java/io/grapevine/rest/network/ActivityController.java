@@ -2,8 +2,8 @@ package io.grapevine.rest.network;
 
 import io.grapevine.coordination.Activity;
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Requires;
-import io.grapevine.rest.access.Right;
 import java.util.List;
 import org.springframework.http.MediaType;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -21,7 +21,7 @@ final class ActivityController {
   }
 
   @GetMapping(path = "/api/v1/activity", produces = MediaType.APPLICATION_JSON_VALUE)
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   Minutes activity() {
     return new Minutes(service.activity());
   }

@@ -12,8 +12,8 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.MembershipException;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.membership.Rights;
+import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Requires;
-import io.grapevine.rest.access.Right;
 import io.grapevine.rest.model.InvitationView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
@@ -61,7 +61,7 @@ final class MemberController {
   }
 
   @PostMapping("/invitations")
-  @Requires(Right.ADMIN)
+  @Requires(AccessLevel.ADMIN)
   @ResponseStatus(HttpStatus.CREATED)
   InvitationView invite(@RequestBody(required = false) @Nullable RightsRequest request)
       throws MembershipException {
@@ -69,7 +69,7 @@ final class MemberController {
   }
 
   @PutMapping("/members/{peerId}/types")
-  @Requires(Right.ADMIN)
+  @Requires(AccessLevel.ADMIN)
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void setTypes(@PathVariable PeerId peerId, @RequestBody TypesRequest request)
       throws MembershipException {
@@ -108,7 +108,7 @@ final class MemberController {
   }
 
   @GetMapping("/members")
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   Members list() {
     PeerId self = names.self();
     Set<PeerId> connected = connected();
@@ -190,7 +190,7 @@ final class MemberController {
   }
 
   @DeleteMapping("/members/{peerId}")
-  @Requires(Right.ADMIN)
+  @Requires(AccessLevel.ADMIN)
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void remove(@PathVariable PeerId peerId) throws MembershipException {
     PeerId peer = member(peerId);
@@ -204,7 +204,7 @@ final class MemberController {
 
   /** A job never moves to another store, so this machine must finish its jobs before it leaves. */
   @PostMapping("/leave")
-  @Requires(Right.ADMIN)
+  @Requires(AccessLevel.ADMIN)
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void leave() throws MembershipException {
     List<JobId> open = store.open();
@@ -222,7 +222,7 @@ final class MemberController {
   }
 
   @PutMapping("/administrators/{peerId}")
-  @Requires(Right.ADMIN)
+  @Requires(AccessLevel.ADMIN)
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void appoint(@PathVariable PeerId peerId) throws MembershipException {
     members.appoint(member(peerId));

@@ -5,13 +5,12 @@ import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.KnownWorkTypes;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.PeerNames;
-import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.Parameters;
+import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Requires;
-import io.grapevine.rest.access.Right;
 import io.grapevine.rest.model.NetworkView;
 import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.model.WorkTypeView;
@@ -20,7 +19,6 @@ import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.http.MediaType;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RequestMapping;
@@ -34,30 +32,24 @@ final class NetworkController {
   private final CoordinationService service;
   private final PeerNames names;
   private final KnownWorkTypes types;
-  private final List<WorkTypeCustomizer> customizers;
   private final Finding.Doctor doctor;
 
   NetworkController(
-      CoordinationService service,
-      PeerNames names,
-      KnownWorkTypes types,
-      ObjectProvider<WorkTypeCustomizer> customizers,
-      Finding.Doctor doctor) {
+      CoordinationService service, PeerNames names, KnownWorkTypes types, Finding.Doctor doctor) {
     this.service = service;
     this.names = names;
     this.types = types;
-    this.customizers = customizers.orderedStream().toList();
     this.doctor = doctor;
   }
 
   @GetMapping("/network")
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   NetworkView network() {
     return NetworkView.of(service.network(), names);
   }
 
   @GetMapping("/workers")
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   PageView<WorkerView> workers(
       @RequestParam @Nullable WorkType type,
       @RequestParam(defaultValue = Parameters.LIMIT_DEFAULT) @Min(1) @Max(Parameters.MAX_LIMIT)
@@ -77,22 +69,13 @@ final class NetworkController {
   }
 
   @GetMapping("/work-types")
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   PageView<WorkTypeView> workTypes() {
-    return new PageView<>(
-        types.all().stream().map(this::customized).map(WorkTypeView::of).toList(), null);
-  }
-
-  private WorkTypeDescription customized(WorkTypeDescription type) {
-    WorkTypeDescription shown = type;
-    for (WorkTypeCustomizer customizer : customizers) {
-      shown = customizer.customize(shown);
-    }
-    return shown;
+    return new PageView<>(types.all().stream().map(WorkTypeView::of).toList(), null);
   }
 
   @GetMapping("/doctor")
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   Findings examine() {
     return new Findings(doctor.examine());
   }

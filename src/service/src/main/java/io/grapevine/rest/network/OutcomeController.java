@@ -12,8 +12,8 @@ import io.grapevine.ledger.WorkRole;
 import io.grapevine.ledger.WorkTotal;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.Parameters;
+import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Requires;
-import io.grapevine.rest.access.Right;
 import io.grapevine.rest.model.OutcomeView;
 import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.model.Views;
@@ -48,7 +48,7 @@ final class OutcomeController {
   }
 
   @GetMapping(path = "/api/v1/outcomes", produces = MediaType.APPLICATION_JSON_VALUE)
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   PageView<OutcomeView> list(
       @RequestParam @Nullable String status,
       @RequestParam @Nullable String requester,
@@ -76,7 +76,7 @@ final class OutcomeController {
   @GetMapping(
       path = "/api/v1/outcomes/envelopes/{number}",
       produces = MediaType.APPLICATION_OCTET_STREAM_VALUE)
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   byte[] envelope(@PathVariable @Min(1) long number) {
     Bytes envelope = ledger.envelopes(number, 1, Integer.MAX_VALUE).get(number);
     if (envelope == null) {
@@ -88,7 +88,7 @@ final class OutcomeController {
   }
 
   @GetMapping(path = "/api/v1/outcomes/totals", produces = MediaType.APPLICATION_JSON_VALUE)
-  @Requires(Right.READ)
+  @Requires(AccessLevel.READ)
   PageView<WorkTotalView> totals(
       @RequestParam @Nullable String by,
       @RequestParam(defaultValue = Parameters.LIMIT_DEFAULT) @Min(1) @Max(Parameters.MAX_LIMIT)

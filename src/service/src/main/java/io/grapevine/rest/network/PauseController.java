@@ -2,8 +2,8 @@ package io.grapevine.rest.network;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.Pause;
+import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Requires;
-import io.grapevine.rest.access.Right;
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
 import java.io.IOException;
@@ -29,14 +29,14 @@ final class PauseController {
   }
 
   @PutMapping
-  @Requires(Right.ADMIN)
+  @Requires(AccessLevel.ADMIN)
   PauseView pause(@RequestParam @Min(1) @Max(Pause.MAX_SECONDS) long seconds) throws IOException {
     Duration length = Duration.ofSeconds(seconds);
     return new PauseView(Instant.now().plus(length), service.pause(length));
   }
 
   @DeleteMapping
-  @Requires(Right.ADMIN)
+  @Requires(AccessLevel.ADMIN)
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void end() throws IOException {
     int _ = service.pause(Duration.ZERO);

@@ -50,8 +50,8 @@ import org.springframework.web.servlet.mvc.method.annotation.ResponseEntityExcep
 import org.springframework.web.util.DisconnectedClientHelper;
 
 /**
- * Turns every exception of a request into a problem, in the form of the API that was called. The
- * type of a problem begins with the path at which the client sees this service.
+ * Turns every exception of a request into a problem. The type of a problem begins with the path at
+ * which the client sees this service.
  */
 @RestControllerAdvice
 final class ProblemAdvice extends ResponseEntityExceptionHandler {

@@ -1,9 +1,7 @@
 package io.grapevine.rest.problem;
 
-import jakarta.servlet.ServletContext;
 import java.io.IOException;
 import java.util.Arrays;
-import java.util.Optional;
 import org.apache.catalina.Context;
 import org.apache.catalina.connector.Request;
 import org.apache.catalina.connector.Response;
@@ -11,7 +9,6 @@ import org.apache.catalina.valves.ErrorReportValve;
 import org.apache.juli.logging.Log;
 import org.apache.juli.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
-import org.springframework.http.ProblemDetail;
 
 /**
  * Answers requests that Tomcat refuses before any servlet, such as those with illegal characters in
@@ -20,12 +17,13 @@ import org.springframework.http.ProblemDetail;
 public final class ProblemErrorReportValve extends ErrorReportValve {
   private static final Log log = LogFactory.getLog(ProblemErrorReportValve.class);
 
-  /** The host's only web application. A rejected request may not have been mapped to it yet. */
-  private Optional<ServletContext> application() {
+  /** The path of the host's only web application, to which a rejected request may not be mapped. */
+  private String contextPath() {
     return Arrays.stream(getContainer().findChildren())
         .filter(Context.class::isInstance)
-        .map(child -> ((Context) child).getServletContext())
-        .findFirst();
+        .map(child -> ((Context) child).getServletContext().getContextPath())
+        .findFirst()
+        .orElse("");
   }
 
   @Override
@@ -35,12 +33,7 @@ public final class ProblemErrorReportValve extends ErrorReportValve {
       return;
     }
     try {
-      ProblemDetail problem = Problems.ofStatus(status);
-      Optional<ServletContext> application = application();
-      ProblemWriter.write(
-          application.flatMap(context -> CompatibleApis.of(request, context)).orElse(null),
-          response,
-          Problems.below(problem, application.map(ServletContext::getContextPath).orElse("")));
+      ProblemWriter.write(response, Problems.below(Problems.ofStatus(status), contextPath()));
       response.finishResponse();
     } catch (IOException gone) {
       log.debug("the client left before its error was sent", gone);

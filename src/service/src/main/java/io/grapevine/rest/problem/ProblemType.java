@@ -48,10 +48,6 @@ public enum ProblemType {
       "The resource does not exist. The API documentation of this peer lists all calls."),
   JOB_NOT_FOUND(
       404, "Job not found", "No reachable peer has a job with this id that this client may use."),
-  MODEL_NOT_FOUND(
-      404,
-      "Model not found",
-      "No machine that is on serves this language model. The detail names those that there are."),
   BATCH_NOT_FOUND(
       404,
       "Batch not found",
@@ -82,11 +78,6 @@ public enum ProblemType {
   CONTENT_TOO_LARGE(413, "Content too large", "The body is too large for this peer."),
   UNSUPPORTED_MEDIA_TYPE(
       415, "Unsupported media type", "This call does not accept the media type of the body."),
-  JOB_REJECTED(
-      422,
-      "Job was rejected",
-      "The worker rejected the payload of a live job, and other workers would do so too. The detail"
-          + " says why."),
   QUOTA_EXCEEDED(
       429,
       "Quota exceeded",
@@ -96,8 +87,6 @@ public enum ProblemType {
       500,
       "Internal error",
       "An error of this peer. Its log has the cause, with the id in instance."),
-  JOB_FAILED(
-      502, "Job failed", "A live job failed or was cancelled before its end. The detail says why."),
   OVERLOADED(
       503,
       "Overloaded",
@@ -135,13 +124,7 @@ public enum ProblemType {
   TOO_MANY_STREAMS(
       503,
       "Too many event streams",
-      "Too many event streams are open. Close one, retry later, or ask for JSON."),
-  JOB_REFUSED(
-      503,
-      "No worker accepted the job",
-      "No worker could or would do a live job. The detail says why. Retry after the time in"
-          + " Retry-After."),
-  JOB_EXPIRED(504, "Job took too long", "A live job was not done within its timeout.");
+      "Too many event streams are open. Close one, retry later, or ask for JSON.");
 
   private final int status;
   private final String title;

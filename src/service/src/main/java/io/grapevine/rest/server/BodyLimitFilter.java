@@ -4,7 +4,6 @@ import io.grapevine.job.ListTypes;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.rest.ClientMemory;
 import io.grapevine.rest.access.Access;
-import io.grapevine.rest.problem.CompatibleApis;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ProblemWriter;
@@ -26,12 +25,11 @@ import org.springframework.web.filter.OncePerRequestFilter;
 /**
  * Refuses bodies over a limit: by their declared length before anything is read, and chunked ones
  * when they pass the limit. All bodies together have a budget, of which each client gets a share.
- * Compressed bodies can hide any size and are refused. The body of a job or of a drop-in call may
- * have any size, since only its beginning stays on the heap.
+ * Compressed bodies can hide any size and are refused. The body of a job may have any size, since
+ * only its beginning stays on the heap.
  */
 final class BodyLimitFilter extends OncePerRequestFilter {
-  private static final Pattern SPOOLED =
-      Pattern.compile("/api/v1/(jobs|jobs/live|queues/[^/]+/jobs)");
+  private static final Pattern SPOOLED = Pattern.compile("/api/v1/(jobs|queues/[^/]+/jobs)");
 
   private final ClientMemory budget;
 
@@ -45,7 +43,6 @@ final class BodyLimitFilter extends OncePerRequestFilter {
       throws ServletException, IOException {
     boolean isSpooled =
         SPOOLED.matcher(request.getServletPath()).matches()
-            || CompatibleApis.isDropInCall(request)
             || (request.getServletPath().equals("/api/v1/batches")
                 && ListTypes.isChildren(String.valueOf(request.getContentType())));
     if (!isSpooled && request.getContentLengthLong() > Bytes.MAX_ARRAY) {

@@ -1,7 +1,6 @@
 package io.grapevine.rest.server;
 
 import io.grapevine.coordination.machine.LocalHostName;
-import io.grapevine.rest.problem.CompatibleApis;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ProblemWriter;
@@ -15,7 +14,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
@@ -28,18 +26,9 @@ import org.springframework.web.filter.OncePerRequestFilter;
  * <p>Two signs tell such a request, and a page can forge neither. {@code Host} is an unknown name,
  * which its owner pointed at this peer (DNS rebinding). Or {@code Sec-Fetch-Site} and {@code
  * Origin} name another site. Programs that are not browsers send an address or a known name, and
- * neither of the other two headers. Drop-in calls also answer the pages of programs on the user's
- * machine.
+ * neither of the other two headers.
  */
 final class ForeignRequestFilter extends OncePerRequestFilter {
-  /**
-   * The origin of a program on the user's machine: a local web server, or an application with a
-   * browser inside. No web site can have it.
-   */
-  private static final Pattern LOCAL_PROGRAM =
-      Pattern.compile(
-          "https?://(([a-z0-9-]+\\.)?localhost|127\\.0\\.0\\.1|\\[::1])(:[0-9]+)?"
-              + "|(app|tauri|vscode-webview)://.*");
 
   private final Set<String> allowedHosts;
 
@@ -103,11 +92,6 @@ final class ForeignRequestFilter extends OncePerRequestFilter {
 
   private boolean isFromAnotherSite(HttpServletRequest request, String host) {
     String origin = request.getHeader(HttpHeaders.ORIGIN);
-    if (origin != null
-        && CompatibleApis.isDropInCall(request)
-        && LOCAL_PROGRAM.matcher(origin).matches()) {
-      return false;
-    }
     return switch (request.getHeader("Sec-Fetch-Site")) {
       case "same-origin", "none" -> false;
       // Another port of the same host is the same site, and may belong to another user.

@@ -1,7 +1,7 @@
 package io.grapevine.rest.server;
 
+import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Requires;
-import io.grapevine.rest.access.Right;
 import io.grapevine.rest.problem.ProblemWriter;
 import jakarta.servlet.RequestDispatcher;
 import jakarta.servlet.http.HttpServletRequest;
@@ -21,7 +21,8 @@ import org.springframework.web.bind.annotation.RestController;
 final class ProblemErrorController implements ErrorController {
 
   @RequestMapping("${spring.web.error.path:/error}")
-  @Requires(Right.ADMIN) // This applies to direct calls. The container's dispatches pass no filter.
+  @Requires(
+      AccessLevel.ADMIN) // This applies to direct calls. The container's dispatches pass no filter.
   void error(HttpServletRequest request, HttpServletResponse response) throws IOException {
     int status =
         request.getAttribute(RequestDispatcher.ERROR_STATUS_CODE) instanceof Integer code

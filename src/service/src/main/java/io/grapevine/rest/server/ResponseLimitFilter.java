@@ -79,7 +79,7 @@ final class ResponseLimitFilter extends OncePerRequestFilter {
 
   /**
    * Buffers JSON responses. Other types pass through, as do responses with a known length, such as
-   * results, and those that disable proxy buffering, such as live output.
+   * results.
    */
   private static final class BufferedJson extends HttpServletResponseWrapper {
     private final FastByteArrayOutputStream content = new FastByteArrayOutputStream();
@@ -93,9 +93,7 @@ final class ResponseLimitFilter extends OncePerRequestFilter {
       String type = getContentType();
       boolean isJson =
           type != null && (type.startsWith("application/json") || type.contains("+json"));
-      return !isJson
-              || containsHeader(HttpHeaders.CONTENT_LENGTH)
-              || containsHeader("X-Accel-Buffering")
+      return !isJson || containsHeader(HttpHeaders.CONTENT_LENGTH)
           ? super.getOutputStream()
           : new ToContent();
     }

@@ -4,7 +4,6 @@ import io.grapevine.coordination.machine.TemporaryFolders;
 import io.grapevine.rest.ClientConnection;
 import io.grapevine.rest.ClientMemory;
 import io.grapevine.rest.RestProperties;
-import io.grapevine.rest.problem.CompatibleApis;
 import io.grapevine.rest.problem.ProblemErrorReportValve;
 import jakarta.servlet.Filter;
 import jakarta.servlet.http.HttpServletResponse;
@@ -29,8 +28,6 @@ import org.springframework.core.Ordered;
 import org.springframework.core.env.Environment;
 import org.springframework.http.MediaType;
 import org.springframework.web.accept.HeaderContentNegotiationStrategy;
-import org.springframework.web.cors.CorsConfiguration;
-import org.springframework.web.filter.CorsFilter;
 import org.springframework.web.filter.ShallowEtagHeaderFilter;
 import org.springframework.web.servlet.config.annotation.ContentNegotiationConfigurer;
 import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
@@ -58,20 +55,6 @@ class ServerConfiguration {
   @Bean
   FilterRegistrationBean<ForeignRequestFilter> foreignRequestFilter(RestProperties properties) {
     return inOrder(5, new ForeignRequestFilter(properties.allowedHosts()));
-  }
-
-  /**
-   * Enables CORS for drop-in calls. It can allow all origins, because {@link ForeignRequestFilter}
-   * has already rejected foreign ones.
-   */
-  @Bean
-  FilterRegistrationBean<CorsFilter> crossOriginFilter() {
-    CorsConfiguration all = new CorsConfiguration();
-    all.addAllowedOrigin(CorsConfiguration.ALL);
-    all.addAllowedMethod(CorsConfiguration.ALL);
-    all.addAllowedHeader(CorsConfiguration.ALL);
-    all.addExposedHeader(CorsConfiguration.ALL);
-    return inOrder(6, new CorsFilter(request -> CompatibleApis.isDropInCall(request) ? all : null));
   }
 
   /**
@@ -167,8 +150,6 @@ class ServerConfiguration {
     connector.setParseBodyMethods("");
     connector.setProperty("maxConnections", Integer.toString(maxConnections));
     connector.setProperty("continueResponseTiming", "onRead");
-    // A feature may admit encoded slashes in its paths. Spring Security refuses all others.
-    connector.setEncodedSolidusHandling("decode");
     ProtocolHandler http = connector.getProtocolHandler();
     if (http.getExecutor() instanceof VirtualThreadExecutor threads) {
       http.setExecutor(new OrderedExecutor(threads));

@@ -12,7 +12,7 @@ import java.util.List;
  *
  * @param bootstrap the configured addresses, each with a peer id
  */
-public record BootstrapCheck(Swarm host, List<Multiaddr> bootstrap) implements Finding.Check {
+record BootstrapCheck(Swarm host, List<Multiaddr> bootstrap) implements Finding.Check {
 
   @Override
   public List<Finding> examine() {

@@ -22,8 +22,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Stream;
-import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
@@ -46,18 +44,17 @@ public class DoctorConfiguration {
       IdentityProperties identity,
       NetworkProperties network,
       PeerProperties own,
-      HttpProperties http,
-      ObjectProvider<Finding.Check> further) {
+      HttpProperties http) {
     Path data = identity.keyFile().toAbsolutePath().resolveSibling("");
     PeerCoordination service = peer.coordination();
     List<Server> servers = new ArrayList<>();
     if (own.roles().contains(Role.WORKER)) {
       for (var one : http.endpoints().entrySet()) {
         URI url = HttpUrl.parse(Objects.requireNonNull(one.getValue().url())).uri();
-        servers.add(new Server("work type " + one.getKey(), url, true));
+        servers.add(new Server("work type " + one.getKey(), url));
       }
     }
-    List<Finding.Check> builtIn =
+    List<Finding.Check> checks =
         List.of(
             peer.host() instanceof Host host
                 ? new NetworkCheck(
@@ -81,6 +78,6 @@ public class DoctorConfiguration {
                   obstacles.keySet().removeIf(type -> http.endpoints().containsKey(type.name()));
                   return obstacles;
                 }));
-    return new PeerDoctor(Stream.concat(builtIn.stream(), further.stream()).toList());
+    return new PeerDoctor(checks);
   }
 }

@@ -15,15 +15,11 @@ import java.util.Optional;
  * Asks the servers that do work for this peer. The system accepts connections for a program that
  * hangs, so only an answer shows that it lives. Any status will do.
  */
-public record EndpointCheck(List<Server> servers) implements Finding.Check {
+record EndpointCheck(List<Server> servers) implements Finding.Check {
   private static final int LIMIT_MILLIS = 5_000;
 
-  /**
-   * A server, and what it serves.
-   *
-   * @param isRequired false for a place at which a server is only looked for
-   */
-  public record Server(String subject, URI url, boolean isRequired) {}
+  /** A server, and what it serves. */
+  record Server(String subject, URI url) {}
 
   @Override
   public List<Finding> examine() {
@@ -55,7 +51,7 @@ public record EndpointCheck(List<Server> servers) implements Finding.Check {
                 "The server at %s accepts connections and does not answer.".formatted(root),
                 "It hangs: restart it, unless it answers one request at a time and is busy."));
       }
-      if (!isConnected && server.isRequired()) {
+      if (!isConnected) {
         return Optional.of(
             Finding.error(
                 server.subject(),

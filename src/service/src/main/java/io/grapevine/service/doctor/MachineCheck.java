@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Checks the store, the disk and the work types of this peer. */
-public final class MachineCheck implements Finding.Check {
+final class MachineCheck implements Finding.Check {
   /** Jobs and results fill less within hours. */
   static final long MIN_FREE_BYTES = 1L << 30;
 
@@ -31,7 +31,7 @@ public final class MachineCheck implements Finding.Check {
    * @param offDuty why the settings of the machine allow no work at the moment
    * @param obstacles work types that cannot be done at the moment, and why
    */
-  public MachineCheck(
+  MachineCheck(
       Supplier<JobStore.Health> store,
       Path data,
       Supplier<Optional<String>> offDuty,

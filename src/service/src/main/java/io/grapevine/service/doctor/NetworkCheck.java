@@ -42,7 +42,7 @@ import java.util.stream.Stream;
  * @param heard the peers that have announced themselves recently, so that they are on
  * @param bootstrap the configured addresses of others
  */
-public record NetworkCheck(
+record NetworkCheck(
     Host host,
     Membership membership,
     PeerNames names,

@@ -9,7 +9,7 @@ import java.util.List;
  * Runs all checks of a peer, anew for each call. Calls that arrive during an examination share the
  * next one, so that many calls do not multiply the dials.
  */
-public final class PeerDoctor implements Finding.Doctor {
+final class PeerDoctor implements Finding.Doctor {
   private final List<Finding.Check> checks;
   private List<Finding> latest = List.of();
   private long latestBegan = System.nanoTime();
@@ -17,7 +17,7 @@ public final class PeerDoctor implements Finding.Doctor {
   /**
    * @param checks each looks at one part of the peer
    */
-  public PeerDoctor(List<Finding.Check> checks) {
+  PeerDoctor(List<Finding.Check> checks) {
     this.checks = List.copyOf(checks);
   }
 

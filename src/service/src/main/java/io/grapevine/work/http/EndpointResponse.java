@@ -9,7 +9,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -34,9 +33,6 @@ public record EndpointResponse(
     Optional<Duration> retryAfter,
     Content content,
     boolean isWritten) {
-  /** Media types of responses that come line by line. */
-  private static final Set<String> STREAMS =
-      Set.of("text/event-stream", "application/x-ndjson", "application/jsonl");
 
   static final int ACCEPTED = 202;
   static final int SEE_OTHER = 303;
@@ -53,16 +49,16 @@ public record EndpointResponse(
   private static final Pattern MEDIA_TYPE = Pattern.compile("[\\x20-\\x7e]{1,255}");
   private static final String UNKNOWN_MEDIA_TYPE = "application/octet-stream";
 
-  /**
-   * Reads a response. A result that is a stream or is large goes to the output of the job as it
-   * comes.
-   */
-  static EndpointResponse read(ClassicHttpResponse response, WorkContext job) throws IOException {
+  /** Reads a response. A result that is large goes to the output of the job as it comes. */
+  public static EndpointResponse read(ClassicHttpResponse response, WorkContext job)
+      throws IOException {
     int status = response.getCode();
-    if (status / 100 != 2
-        || status == ACCEPTED
-        || isStream(Responses.header(response, HttpHeaders.CONTENT_TYPE))) {
-      return read(response, MAX_ERROR_SIZE, job);
+    if (status / 100 != 2 || status == ACCEPTED) {
+      byte[] body =
+          status == ACCEPTED
+              ? Responses.body(response, MAX_ERROR_SIZE)
+              : Responses.content(response).readNBytes(MAX_ERROR_SIZE);
+      return of(response, body, false);
     }
     InputStream body = Responses.content(response);
     EndpointResponse head = of(response, body.readNBytes(Bytes.MAX_PIECE + 1), false);
@@ -73,29 +69,6 @@ public record EndpointResponse(
     output.write(head.content().bytes().array());
     body.transferTo(output);
     return of(response, new byte[0], true);
-  }
-
-  /**
-   * Reads a response that its caller parses. A result that is a stream goes to the output of the
-   * job as it comes.
-   *
-   * @throws BodyTooLargeException if a result that is not streamed exceeds {@code maxSize}
-   */
-  public static EndpointResponse read(ClassicHttpResponse response, int maxSize, WorkContext job)
-      throws IOException {
-    int status = response.getCode();
-    String mediaType = Responses.header(response, HttpHeaders.CONTENT_TYPE);
-    boolean isStream = status == 200 && isStream(mediaType);
-    byte[] body = new byte[0];
-    if (isStream) {
-      Responses.content(response).transferTo(job.output(mediaType));
-    } else {
-      body =
-          status / 100 == 2
-              ? Responses.body(response, maxSize)
-              : Responses.content(response).readNBytes(MAX_ERROR_SIZE);
-    }
-    return of(response, body, isStream);
   }
 
   private static EndpointResponse of(ClassicHttpResponse response, byte[] body, boolean isWritten) {
@@ -112,13 +85,8 @@ public record EndpointResponse(
         isWritten);
   }
 
-  private static boolean isStream(String mediaType) {
-    return isPresentable(mediaType)
-        && STREAMS.contains(mediaType.split(";", 2)[0].strip().toLowerCase(Locale.ROOT));
-  }
-
   /** Whether the media type may be a header's value. */
-  public static boolean isPresentable(String mediaType) {
+  static boolean isPresentable(String mediaType) {
     return MEDIA_TYPE.matcher(mediaType).matches();
   }
 
@@ -159,7 +127,7 @@ public record EndpointResponse(
   }
 
   /** The body as JSON; a missing node if it is something else. */
-  JsonNode json() {
+  public JsonNode json() {
     try {
       return content.isJson()
           ? JsonMapper.shared().readTree(content.bytes().array())
@@ -173,7 +141,7 @@ public record EndpointResponse(
    * The error in the endpoint's own words, from the member {@code error} or a plain text; empty if
    * it gave none.
    */
-  Optional<String> error() {
+  public Optional<String> error() {
     boolean isText = content.mediaType().startsWith("text/plain") || content.isJson();
     return Optional.of(
             json().path("error").stringValue(isText ? content.bytes().text() : "").strip())

@@ -41,7 +41,7 @@ public final class EndpointSlots {
     if (now == 0) {
       return Readiness.unavailable(reason);
     }
-    return now == ALL || usual.slots() > 0 ? usual : usual.withSlots(now, usual.subtype());
+    return now == ALL || usual.slots() > 0 ? usual : usual.withSlots(now);
   }
 
   /** Responses may overtake each other, so one of a job can only lower the limit. */

@@ -48,7 +48,6 @@ public final class HttpForwardHandler implements ReadinessReporter {
     this.schemaVersion = Digest.of(endpoint.payloadSchema().getBytes(UTF_8)).hex().substring(0, 16);
     this.ready =
         new Readiness(
-                null,
                 new Attributes(new TreeMap<>(Map.of(Failure.SCHEMA_ATTRIBUTE, schemaVersion))))
             .withSlots(0, Digest.of(endpoint.url().uri().toString().getBytes(UTF_8)).hex());
     this.endpoint = endpoint;
@@ -92,8 +91,7 @@ public final class HttpForwardHandler implements ReadinessReporter {
         .obstacle()
         .or(this::pause)
         .map(Readiness::unavailable)
-        .orElseGet(
-            () -> slots.limit(breaker.isClosed() ? ready : ready.withSlots(1, ready.subtype())));
+        .orElseGet(() -> slots.limit(breaker.isClosed() ? ready : ready.withSlots(1)));
   }
 
   private Optional<String> pause() {

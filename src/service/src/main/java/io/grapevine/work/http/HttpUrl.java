@@ -26,7 +26,7 @@ import org.apache.hc.core5.net.URIAuthority;
  */
 public record HttpUrl(URI uri) {
   /** Longest URL that is dialled or reported. */
-  public static final int MAX_LENGTH = 8_192;
+  static final int MAX_LENGTH = 8_192;
 
   private static final Pattern FORM =
       Pattern.compile("(?i)(https?)://([^/?#\\\\]*)([^#]*)(?:#.*)?", Pattern.DOTALL);

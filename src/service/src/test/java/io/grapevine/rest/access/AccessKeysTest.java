@@ -23,25 +23,9 @@ class AccessKeysTest {
   @TempDir Path directory;
 
   @Test
-  void ownKeyExistsOnLoopbackAndBesideOtherKeys() {
-    assertThat(new Access(properties(false, Map.of()), false, false).ownKey()).isNotNull();
-    assertThat(new Access(properties(false, key(KEY)), false, true).ownKey()).isNotNull();
-  }
-
-  @Test
-  void modelsAreOpenOnlyOnAPeerForOnePerson() {
-    assertThat(new Access(properties(false, Map.of()), false, false).areModelsOpen()).isTrue();
-    assertThat(new Access(properties(false, Map.of()), true, false).areModelsOpen()).isFalse();
-    assertThat(new Access(properties(false, Map.of()), false, true).areModelsOpen()).isFalse();
-    assertThat(new Access(properties(false, key(KEY)), false, false).areModelsOpen()).isFalse();
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void settingDecidesWhetherModelsAreOpen(boolean open) {
-    AccessProperties properties = new AccessProperties(false, open, file(), Map.of());
-
-    assertThat(new Access(properties, open, false).areModelsOpen()).isEqualTo(open);
+  void ownKeyExistsAloneAndBesideOtherKeys() {
+    assertThat(new Access(properties(false, Map.of())).ownKey()).isNotNull();
+    assertThat(new Access(properties(false, key(KEY))).ownKey()).isNotNull();
   }
 
   @Test
@@ -49,14 +33,14 @@ class AccessKeysTest {
     SecretFile.replace(file(), KEY.getBytes(UTF_8));
     Files.setPosixFilePermissions(file(), PosixFilePermissions.fromString("rw-r--r--"));
 
-    assertThatThrownBy(() -> new Access(properties(false, Map.of()), false, false))
+    assertThatThrownBy(() -> new Access(properties(false, Map.of())))
         .hasMessageContaining("All users may read the key");
   }
 
   @Test
   void keyMadeAtTheFirstStartIsKept() throws IOException {
-    Access first = new Access(properties(false, Map.of()), true, false);
-    Access second = new Access(properties(false, Map.of()), true, false);
+    Access first = new Access(properties(false, Map.of()));
+    Access second = new Access(properties(false, Map.of()));
 
     assertThat(first.isOpen()).isFalse();
     // 26 characters of 5 bits.
@@ -75,13 +59,13 @@ class AccessKeysTest {
   void keyFileWithoutAKeyStopsTheStart(String content) throws IOException {
     SecretFile.replace(file(), content.getBytes(UTF_8));
 
-    assertThatThrownBy(() -> new Access(properties(false, Map.of()), true, false))
+    assertThatThrownBy(() -> new Access(properties(false, Map.of())))
         .hasMessageContaining("holds no key");
   }
 
   @Test
   void openPeerMakesNoKey() {
-    Access open = new Access(properties(true, Map.of()), true, false);
+    Access open = new Access(properties(true, Map.of()));
 
     assertThat(open.isOpen()).isTrue();
     assertThat(open.ownKey()).isNull();
@@ -96,7 +80,7 @@ class AccessKeysTest {
 
   @Test
   void keyWithFewerRightsCannotShareTheJobsOfTheOwnKey() {
-    var key = new AccessProperties.Key(KEY, Right.READ, null);
+    var key = new AccessProperties.Key(KEY, AccessLevel.READ);
 
     assertThatThrownBy(() -> properties(false, Map.of("admin", key)))
         .hasMessageContaining("grapevine.access.keys.admin.right");
@@ -114,8 +98,8 @@ class AccessKeysTest {
   void callbackSecretsDifferByClientAndAreTheSameAtAllReplicas() {
     var keys =
         Map.of(
-            "ops", new AccessProperties.Key(KEY, Right.ADMIN, null),
-            "ci", new AccessProperties.Key(KEY + "2", Right.SUBMIT, null));
+            "ops", new AccessProperties.Key(KEY, AccessLevel.ADMIN),
+            "ci", new AccessProperties.Key(KEY + "2", AccessLevel.SUBMIT));
     List<String> clients = List.of("ops", "ci", "admin", "oidc:ann", "oidc:bob");
 
     assertThat(secrets("one", false, keys, clients))
@@ -137,7 +121,7 @@ class AccessKeysTest {
   private List<String> secrets(
       String peer, boolean open, Map<String, AccessProperties.Key> keys, List<String> clients) {
     Path file = directory.resolve(peer).resolve("access.key");
-    Access access = new Access(new AccessProperties(open, null, file, keys), false, false);
+    Access access = new Access(new AccessProperties(open, file, keys));
     return clients.stream().map(access::callbackSecret).toList();
   }
 
@@ -146,10 +130,10 @@ class AccessKeysTest {
   }
 
   private static Map<String, AccessProperties.Key> key(@Nullable String key) {
-    return Map.of("ci", new AccessProperties.Key(key, Right.READ, null));
+    return Map.of("ci", new AccessProperties.Key(key, AccessLevel.READ));
   }
 
   private AccessProperties properties(boolean open, Map<String, AccessProperties.Key> keys) {
-    return new AccessProperties(open, null, file(), keys);
+    return new AccessProperties(open, file(), keys);
   }
 }

@@ -22,13 +22,15 @@ class AccessRulesTest {
   @ParameterizedTest
   @ValueSource(strings = {"/actuator/env", "/actuator/heapdump", "/actuator/configprops/x"})
   void readersSeeNoSettingsAndNoMemory(String path) {
-    assertThat(rules.neededFor(new MockHttpServletRequest("GET", path))).isEqualTo(Right.ADMIN);
+    assertThat(rules.neededFor(new MockHttpServletRequest("GET", path)))
+        .isEqualTo(AccessLevel.ADMIN);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"/actuator", "/actuator/prometheus", "/actuator/metrics/jvm.info"})
   void metersNeedOnlyTheRightMetrics(String path) {
-    assertThat(rules.neededFor(new MockHttpServletRequest("GET", path))).isEqualTo(Right.METRICS);
+    assertThat(rules.neededFor(new MockHttpServletRequest("GET", path)))
+        .isEqualTo(AccessLevel.METRICS);
   }
 
   @ParameterizedTest
@@ -44,7 +46,7 @@ class AccessRulesTest {
     "GET, /page/app.js,",
     "GET, /actuator/health/liveness,"
   })
-  void callNeedsItsStrictestDeclarationOrElseAdmin(String method, String path, Right right) {
+  void callNeedsItsStrictestDeclarationOrElseAdmin(String method, String path, AccessLevel right) {
     assertThat(rules.neededFor(new MockHttpServletRequest(method, path))).isEqualTo(right);
   }
 
@@ -91,16 +93,16 @@ class AccessRulesTest {
 
   static class Orders {
     @GetMapping("/orders/{id}")
-    @Requires(Right.READ)
+    @Requires(AccessLevel.READ)
     @Forwardable
     void find(@PathVariable JobId id) {}
 
     @DeleteMapping("/orders/{id}")
-    @Requires(Right.SUBMIT)
+    @Requires(AccessLevel.SUBMIT)
     void delete(@PathVariable JobId id) {}
 
     @GetMapping("/orders/secret")
-    @Requires(Right.SUBMIT)
+    @Requires(AccessLevel.SUBMIT)
     void secret() {}
   }
 
@@ -111,7 +113,7 @@ class AccessRulesTest {
 
   static class Unguarded {
     @GetMapping("/orders")
-    @Requires(Right.READ)
+    @Requires(AccessLevel.READ)
     @Forwardable
     void list() {}
   }

@@ -73,9 +73,9 @@ class KeyFilterTest {
     final KeyFilter filter;
 
     Machine(String key) {
-      var keys = Map.of("ann", new AccessProperties.Key(key, Right.SUBMIT, null));
+      var keys = Map.of("ann", new AccessProperties.Key(key, AccessLevel.SUBMIT));
       Path file = data.resolve("peer/access.key");
-      access = new Access(new AccessProperties(false, false, file, keys), false, false);
+      access = new Access(new AccessProperties(false, file, keys));
       tokens = new Tokens(access, LoginStore.open(database), () -> now);
       var check = new KeyCheck(access, null, new JwtAuthenticationConverter());
       var problems = new AccessProblems(new AccessRules(Map::of));

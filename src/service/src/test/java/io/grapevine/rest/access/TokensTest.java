@@ -119,9 +119,9 @@ class TokensTest {
   }
 
   private Access access(String keyOfAnn) {
-    var keys = Map.of("ann", new AccessProperties.Key(keyOfAnn, Right.SUBMIT, null));
+    var keys = Map.of("ann", new AccessProperties.Key(keyOfAnn, AccessLevel.SUBMIT));
     Path file = data.resolve("peer/access.key");
-    return new Access(new AccessProperties(false, false, file, keys), false, false);
+    return new Access(new AccessProperties(false, file, keys));
   }
 
   private KeyAuthentication holderOf(String secret) {

@@ -1,7 +1,9 @@
 package io.grapevine.rest.jobs;
 
 import static io.grapevine.testing.JobStories.NOW;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
@@ -14,6 +16,8 @@ import io.grapevine.rest.RestTest;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.JobStories;
 import io.grapevine.testing.StubJobLogs;
+import java.io.IOException;
+import java.net.Socket;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -53,6 +57,15 @@ class AttemptViewsTest extends RestTest {
     assertThat(get(path(job) + "/log?follow=true").body()).isEqualTo("award 1\naward 2\n");
   }
 
+  @Test
+  void followedLogEndsWhenItsClientDisconnectsInSilence() throws Exception {
+    try (Socket _ = followLog(service.given("echo", "1", Map.of()))) {
+      assertThat(service.watcherCount()).isOne();
+    }
+
+    await().until(() -> service.watcherCount() == 0);
+  }
+
   @ParameterizedTest
   @CsvSource({
     "SILENT, has been silent since 2026-03-01T11:59:00Z, 2026-03-01T11:59:00Z",
@@ -78,6 +91,16 @@ class AttemptViewsTest extends RestTest {
     assertThat(json(get(path(job)))).isEqualTo(before);
     assertThat(json(get(path(job) + "/events")).findValuesAsString("contact"))
         .containsExactly(contact.name(), "HEARD");
+  }
+
+  /** Returns as soon as the response has begun. */
+  private Socket followLog(Job job) throws IOException {
+    Socket client = new Socket("localhost", port);
+    client.setSoTimeout(10_000);
+    String request = "GET " + path(job) + "/log?follow=true HTTP/1.1\r\nHost: localhost\r\n\r\n";
+    client.getOutputStream().write(request.getBytes(UTF_8));
+    assertThat(client.getInputStream().read()).isEqualTo('H');
+    return client;
   }
 
   private Job started() {

@@ -318,15 +318,14 @@ class BatchesTest extends RestTest {
     String failures =
         """
         {"item":2,"failure":{"code":"WORK_FAILED","detail":"no","retryable":false}}
-        {"item":3,"url":"http://example.com/","failure":{"code":"WORK_FAILED","detail":"no","retryable":false}}
+        {"item":3,"failure":{"code":"WORK_FAILED","detail":"no","retryable":false}}
         """;
     Failure failure = Failure.permanent(FailureCode.WORK_FAILED, "no");
     JobTrees.Ended success = FakeCoordinationService.child(1, "{\"item\":1,\"failure\":{}}");
     service.givenChildren(
         success,
-        new JobTrees.Ended(JobSamples.job(2), 2, 2, null, failure, success.result()),
-        new JobTrees.Ended(
-            JobSamples.job(3), 3, 3, "http://example.com/", failure, success.result()));
+        new JobTrees.Ended(JobSamples.job(2), 2, 2, failure, success.result()),
+        new JobTrees.Ended(JobSamples.job(3), 3, 3, failure, success.result()));
 
     assertThat(get("/api/v1/batches/" + ID + "/results?failed=true").body()).isEqualTo(failures);
   }

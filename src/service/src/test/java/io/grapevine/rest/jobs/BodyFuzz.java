@@ -2,8 +2,8 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.ChildList;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JobTrees;
 import io.grapevine.job.Content;
-import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.libp2p.fuzz.Claims;
 import io.grapevine.libp2p.fuzz.DecoderFuzz;
 import io.grapevine.libp2p.fuzz.FuzzTarget;
@@ -61,7 +61,6 @@ public final class BodyFuzz {
     } catch (IOException malformed) {
       throw new AssertionError("an accepted batch cannot be read", malformed);
     }
-    Claims.that(
-        count >= 1 && count <= BatchPlan.Growth.MAX_ITEMS, "a batch of %d".formatted(count));
+    Claims.that(count >= 1 && count <= JobTrees.MAX_JOBS, "a batch of %d".formatted(count));
   }
 }

@@ -20,7 +20,6 @@ import java.io.InputStream;
 import java.io.SequenceInputStream;
 import java.net.SocketAddress;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
@@ -119,7 +118,6 @@ class HostileRequesterTest extends RestTest {
             new Answering(headers, body),
             callers,
             rules,
-            new BatchKinds(List.of()),
             properties())
         .forwardKnown(job, false, request, response);
   }

@@ -79,7 +79,7 @@ class WaitTextTest {
     List<WorkType> types = Stream.of("web-scrape", "echo", "http").map(WorkType::new).toList();
     Announcement own =
         JobSamples.announcement(
-            peer(1), "gpu-box", new TreeSet<>(types), null, "1", List.of(), Attributes.NONE);
+            peer(1), "gpu-box", new TreeSet<>(types), null, "1", Attributes.NONE);
     Requirements wanted = new Requirements(List.of(hard), List.of());
     JobSpec job =
         new JobSpec(

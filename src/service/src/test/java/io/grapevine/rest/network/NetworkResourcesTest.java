@@ -10,7 +10,6 @@ import io.grapevine.job.Job;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.OutcomeEnvelope;
-import io.grapevine.job.message.Subtype;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Load;
 import io.grapevine.libp2p.peer.PeerId;
@@ -44,7 +43,7 @@ class NetworkResourcesTest extends RestTest {
     service.know(
         new KnownPeer(
             JobSamples.announcement(
-                Peers.numbered(2), "", new TreeSet<>(), null, "1.0", List.of(), Attributes.NONE),
+                Peers.numbered(2), "", new TreeSet<>(), null, "1.0", Attributes.NONE),
             JobStories.NOW,
             false));
 
@@ -53,7 +52,7 @@ class NetworkResourcesTest extends RestTest {
     assertThat(items).hasSize(2);
     assertThat(items.path(0).toString())
         .isEqualTo(
-            ("{\"peerId\":\"%s\",\"name\":\"gpu-box\",\"workTypes\":[\"echo\",\"http\"],\"obstacles\":{},\"models\":[\"llama3:8b\"],\"modelServer\":\"Ollama\",\"freeMemoryMb\":null,\"freeGpuMemoryMb\":null,\"attributes\":{\"cpus\":\"8\"},\"load\":{\"running\":1,"
+            ("{\"peerId\":\"%s\",\"name\":\"gpu-box\",\"workTypes\":[\"echo\",\"http\"],\"obstacles\":{},\"attributes\":{\"cpus\":\"8\"},\"load\":{\"running\":1,"
                  + "\"reserved\":0,\"slots\":4,\"cpu\":0.5,\"memory\":0.25},"
                  + "\"lastSeen\":\"2026-03-01T12:00:00Z\",\"version\":\"1.0\",\"capabilities\":[],\"self\":true,\"reach\":null}")
                 .formatted(Peers.numbered(1)));
@@ -209,11 +208,6 @@ class NetworkResourcesTest extends RestTest {
             workTypes,
             new Load(1, 0, 4, 0.5, 0.25),
             "1.0",
-            List.of(
-                new Subtype(
-                    new WorkType("chat"), "llama3:8b", Attributes.of(Map.of("loaded", "false"))),
-                new Subtype(
-                    new WorkType("print"), "no-model", Attributes.of(Map.of("server", "Ollama")))),
             Attributes.of(Map.of("cpus", "8"))),
         JobStories.NOW,
         self);

@@ -53,15 +53,6 @@ class ResponseLimitFilterTest {
           answer.getOutputStream().write(1);
           assertThat(result.getContentAsByteArray()).hasSize(1);
         });
-    MockHttpServletResponse live = new MockHttpServletResponse();
-    answer(
-        live,
-        (_, answer) -> {
-          answer.setContentType("application/json");
-          live.setHeader("X-Accel-Buffering", "no");
-          answer.getOutputStream().write(1);
-          assertThat(live.getContentAsByteArray()).hasSize(1);
-        });
   }
 
   @Test

@@ -15,17 +15,13 @@ import org.junit.jupiter.api.Test;
 class EndpointCheckTest {
   @Test
   @Tag("slow")
-  void serverThatHangsIsFoundAndOneThatIsAbsentOnlyIfItIsRequired() throws IOException {
+  void serverThatHangsOrIsAbsentIsFound() throws IOException {
     try (ServerSocket hung = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
       URI url = URI.create("http://127.0.0.1:" + hung.getLocalPort() + "/secret?key=secret");
       URI absent = URI.create("http://127.0.0.1:1");
 
       List<Finding> found =
-          new EndpointCheck(
-                  List.of(
-                      new Server("hung", url, false),
-                      new Server("usual port", absent, false),
-                      new Server("stopped", absent, true)))
+          new EndpointCheck(List.of(new Server("hung", url), new Server("stopped", absent)))
               .examine();
 
       assertThat(found).extracting(Finding::subject).containsExactly("hung", "stopped");

@@ -97,11 +97,10 @@ class HttpForwardHandlerTest {
   }
 
   @Test
-  void streamGoesToTheOutputOfTheJob() throws Exception {
+  void eventStreamIsAResultLikeAnyOther() throws Exception {
     answer(200, "text/event-stream; charset=utf-8", "data: 1\n\n".getBytes(UTF_8));
-    TestContext job = TestContext.of("{}");
-    assertThat(handler(url().toString()).run(job)).isSameAs(WorkResult.WRITTEN);
-    assertThat(job.written().toString(UTF_8)).isEqualTo("data: 1\n\n");
+    WorkResult result = handler(url().toString()).run(TestContext.of("{}"));
+    assertThat(result.content().bytes().text()).isEqualTo("data: 1\n\n");
   }
 
   private Failure failureOf(String url) {

@@ -8,15 +8,15 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.util.ClassUtils;
 
 /**
- * Grapevine's own auto-configurations: that of the peer, and those of the features on the class
- * path.
+ * Grapevine's own auto-configurations: that of the peer, and those of the built-in work types on
+ * the class path.
  */
 public final class AutoConfigurations {
   private static final ClassLoader LOADER = AutoConfigurations.class.getClassLoader();
 
   private AutoConfigurations() {}
 
-  /** The records of settings that they declare, including those of features that are off. */
+  /** The records of settings that they declare. */
   public static List<Class<?>> settings() {
     return ImportCandidates.load(AutoConfiguration.class, LOADER).getCandidates().stream()
         .filter(AutoConfigurations::isOwn)

@@ -26,7 +26,8 @@ import org.springframework.util.unit.DataSize;
  * @param slots jobs at once, for all handlers together that have no concurrency of their own; 0
  *     lets the worker find the number. In an application the default is the size of its connection
  *     pool minus four, from 1 to 16
- * @param workTypes the only work types that this worker does; empty means all that it knows
+ * @param workTypes the only work types that this worker does; empty means all that it knows, except
+ *     for the built-in ones that are not enabled
  * @param maxPayloadSize largest payload that this worker accepts
  * @param resultRetention how long a result is kept that its requester has not fetched
  * @param maxResultsDisk disk space for results that were not fetched; the oldest are removed first;

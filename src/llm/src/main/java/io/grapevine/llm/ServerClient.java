@@ -1,0 +1,179 @@
+package io.grapevine.llm;
+
+import io.grapevine.work.http.BoundedHttpClient;
+import io.grapevine.work.http.HttpUrl;
+import io.grapevine.work.http.Responses;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
+import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.HttpEntity;
+import org.apache.hc.core5.http.HttpHeaders;
+import org.apache.hc.core5.http.io.HttpClientResponseHandler;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.MissingNode;
+
+/** Asks one model server what it offers, and sends it requests. Thread-safe. */
+final class ServerClient {
+  /** The most models of one server that are offered. */
+  private static final int MAX_MODELS = 64;
+
+  /** Slots of servers that answer many requests in one batch. */
+  static final int BATCH_SLOTS = 32;
+
+  private static final Duration LIMIT = Duration.ofSeconds(5);
+  private static final int MAX_ANSWER_SIZE = 4 << 20;
+
+  private static final Logger LOG = LoggerFactory.getLogger(ServerClient.class);
+
+  private final BoundedHttpClient client;
+  private final String base;
+  private final @Nullable String key;
+  private final int defaultSlots;
+  private final Map<String, String> aliases;
+  private final Set<HttpUriRequestBase> open = ConcurrentHashMap.newKeySet();
+  private volatile boolean isKeyMissing;
+
+  /** The server answers neither a request nor any question. */
+  static final class HangException extends IOException {}
+
+  /**
+   * @param url of the server; a path {@code /v1} at its end, as OpenAI's clients want it, is
+   *     dropped
+   * @param key that the server needs; absent if it needs none
+   * @param defaultSlots requests at once, if the server does not report their number
+   * @param aliases further names, each with the name of its model
+   */
+  ServerClient(
+      BoundedHttpClient client,
+      HttpUrl url,
+      @Nullable String key,
+      int defaultSlots,
+      Map<String, String> aliases) {
+    this.aliases = aliases;
+    this.defaultSlots = defaultSlots;
+    this.client = client;
+    this.key = key;
+    this.base = url.toString().replaceFirst("(/v1)?/*$", "");
+  }
+
+  /** Posts a body to a path, or gets the path if there is none. */
+  <T> T send(
+      String path, @Nullable HttpEntity body, Duration limit, HttpClientResponseHandler<T> reader)
+      throws IOException, InterruptedException {
+    HttpUrl url = new HttpUrl(URI.create(base + path));
+    HttpUriRequestBase request = url.request(body == null ? "GET" : "POST");
+    request.setEntity(body);
+    if (key != null) {
+      request.setHeader(HttpHeaders.AUTHORIZATION, "Bearer " + key);
+    }
+    List<InetAddress> addresses = List.of(InetAddress.getAllByName(url.host()));
+    open.add(request);
+    try {
+      return client.exchange(url, addresses, request, limit, reader);
+    } catch (IOException | IllegalStateException fault) {
+      if (open.contains(request)) {
+        throw fault;
+      }
+      throw new HangException();
+    } finally {
+      open.remove(request);
+    }
+  }
+
+  /** Ends all open requests with a {@link HangException}. */
+  void abortAll() {
+    for (HttpUriRequestBase request : List.copyOf(open)) {
+      open.remove(request);
+      request.cancel();
+    }
+  }
+
+  /** Asks the server, as a {@link ServerWatch.Probe}. */
+  @Nullable ServerState look(@Nullable ServerState before)
+      throws IOException, InterruptedException {
+    boolean isOllama =
+        before == null ? get("/api/version").path("version").isString() : before.isOllama();
+    JsonNode list = isOllama ? get("/api/tags").path("models") : get("/v1/models").path("data");
+    if (!list.isArray()) {
+      return null;
+    }
+    SortedMap<String, Model> models = new TreeMap<>();
+    for (JsonNode entry : list) {
+      String name = entry.path(isOllama ? "name" : "id").stringValue("");
+      // Ollama lists models that run at its makers, too; prompts must not leave the network.
+      if (ModelNames.isName(name) && !entry.has("remote_host") && models.size() < MAX_MODELS) {
+        Model model = new Model(name, entry.path("digest").stringValue(name));
+        models.put(name, model);
+        // The other names that llama.cpp gives to its model.
+        for (JsonNode alias : entry.path("aliases")) {
+          if (ModelNames.isName(alias.stringValue("")) && models.size() < MAX_MODELS) {
+            models.put(alias.stringValue(""), model);
+          }
+        }
+      }
+    }
+    ServerState own = new ServerState(isOllama, 0, models);
+    aliases.forEach((alias, name) -> own.find(name).ifPresent(it -> models.put(alias, it)));
+    String owner = list.path(0).path("owned_by").stringValue("");
+    return new ServerState(isOllama, slots(owner, before), models);
+  }
+
+  private int slots(String owner, @Nullable ServerState before)
+      throws IOException, InterruptedException {
+    return switch (owner) {
+      case "vllm", "sglang" -> BATCH_SLOTS;
+      case "llamacpp" ->
+          before == null
+              ? Math.clamp(get("/props").path("total_slots").asInt(defaultSlots), 1, BATCH_SLOTS)
+              : before.slots();
+      default -> defaultSlots;
+    };
+  }
+
+  /** The JSON at a path; missing if the server has none there. */
+  private JsonNode get(String path) throws IOException, InterruptedException {
+    return send(path, null, LIMIT, this::read);
+  }
+
+  private JsonNode read(ClassicHttpResponse response) throws IOException {
+    int status = response.getCode();
+    // Grapevine has the same usual port as llama.cpp, and answers with a problem (RFC 9457).
+    boolean isPeer = Responses.header(response, HttpHeaders.CONTENT_TYPE).contains("problem+json");
+    if (status == 401 && !isKeyMissing && !isPeer) {
+      isKeyMissing = true;
+      LOG.info("{} wants another key. If it is a model server, set grapevine.inference.key", base);
+    }
+    if (status != 200 && status < 500) {
+      return MissingNode.getInstance();
+    }
+
+    if (status >= 500) {
+      throw new IOException("the server answered " + status);
+    }
+    try {
+      return JsonMapper.shared().readTree(Responses.body(response, MAX_ANSWER_SIZE));
+    } catch (JacksonException other) {
+      return MissingNode.getInstance();
+    }
+  }
+
+  /** The address, for logs. */
+  @Override
+  public String toString() {
+    return base;
+  }
+}

@@ -1,0 +1,4 @@
+# What this module adds to the profile "local".
+grapevine:
+  llm:
+    enabled: true

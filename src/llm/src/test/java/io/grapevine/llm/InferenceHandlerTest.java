@@ -1,0 +1,383 @@
+package io.grapevine.llm;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
+import io.grapevine.job.selection.Comparison;
+import io.grapevine.job.selection.Readiness;
+import io.grapevine.job.selection.Requirement;
+import io.grapevine.job.selection.Requirements;
+import io.grapevine.testing.Runners;
+import io.grapevine.work.Runs;
+import io.grapevine.work.TestContext;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkFailedException;
+import io.grapevine.work.WorkResult;
+import io.grapevine.work.http.BoundedHttpClient;
+import io.grapevine.work.runner.HandlerCatalog;
+import io.grapevine.work.runner.HandlerRunner;
+import io.grapevine.worker.WorkerEffect.StartRun;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Tag("slow")
+class InferenceHandlerTest {
+  private static final String CHAT = "/v1/chat/completions";
+  private static final Map<String, String> JSON = Map.of("Content-Type", Content.JSON);
+
+  private FakeServer server;
+  private BoundedHttpClient client;
+  private final CountDownLatch end = new CountDownLatch(1);
+
+  @BeforeEach
+  void serve() throws Exception {
+    server = FakeServer.withModel("m");
+    client = new BoundedHttpClient(SSLContext.getDefault(), Duration.ofSeconds(5), 8);
+  }
+
+  @AfterEach
+  void stop() {
+    end.countDown();
+    server.close();
+    client.close();
+  }
+
+  /** A handler that looks at its servers in the thread that asks. */
+  private InferenceHandler handler(FakeServer... servers) {
+    return new InferenceHandler(
+        Stream.of(servers).map(it -> new ModelServer(clientOf(it), Runnable::run)).toList(), true);
+  }
+
+  private ServerClient clientOf(FakeServer fake) {
+    return new ServerClient(client, fake.url(), "sk-1", 1, Map.of("gpt", "llama"));
+  }
+
+  private static String payload(String url, String body) {
+    return "{'url':'%s','body':%s}".formatted(url, body).replace('\'', '"');
+  }
+
+  private static TestContext job(String url, String body) {
+    return TestContext.of(payload(url, body));
+  }
+
+  private static TestContext chat() {
+    return job(CHAT, "{'model':'m'}");
+  }
+
+  private static Requirements wanted(String model) {
+    return new Requirements(List.of(new Requirement("model", Comparison.EQUALS, model)), List.of());
+  }
+
+  private Failure failure(WorkContext job) {
+    InferenceHandler handler = handler(server);
+    return catchThrowableOfType(WorkFailedException.class, () -> handler.run(job)).failure();
+  }
+
+  @Test
+  void workerWithoutAModelServerIsNotReady() throws Exception {
+    assertThat(handler().readiness(Requirements.NONE).obstacle()).isNotNull();
+    FakeServer empty = new FakeServer().json("/v1/models", "{\"data\":[]}");
+    try (empty) {
+      assertThat(handler(empty).readiness(Requirements.NONE).obstacle()).isNotNull();
+    }
+    assertThat(handler(server).readiness(Requirements.NONE)).isEqualTo(Readiness.READY);
+  }
+
+  @Test
+  void bidNamesTheWantedModelOnlyIfAServerHasIt() {
+    InferenceHandler handler = handler(server);
+    assertThat(handler.readiness(wanted("other")).attributes().values()).isEmpty();
+    assertThat(handler.readiness(wanted("m:latest")).attributes().values())
+        .isEqualTo(Map.of("model", "m:latest"));
+  }
+
+  @Test
+  void wholeAnswerIsTheResult() throws Exception {
+    server.json(CHAT, "{\"choices\": []}");
+    WorkResult result = handler(server).run(job(CHAT, "{'model':'m:latest','x':1.50}"));
+    assertThat(result).isEqualTo(WorkResult.of(Content.JSON, "{\"choices\": []}".getBytes(UTF_8)));
+    assertThat(server.requests()).last().isEqualTo(CHAT + " {\"x\":1.5,\"model\":\"m\"}");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {CHAT, "/v1/completions", "/v1/responses", "/v1/embeddings", "/v1/rerank"})
+  void callIsAcceptedAndSentToItsPath(String path) throws Exception {
+    InferenceHandler handler = handler(server.json(path, "{}"));
+    TestContext job = job(path, "{'model':'m','stream':false}");
+
+    assertThat(new HandlerCatalog(List.of(handler)).check(InferenceHandler.TYPE, job.payload()))
+        .isEmpty();
+    handler.run(job);
+    assertThat(server.requests().getLast()).startsWith(path + " ");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      value = {
+        "/v1/completions; {'model':'m','stream':true}; one whole result",
+        "/v1/completions; {'model':'two words'}; without spaces",
+        "/v1/completions; {}; model",
+        "/api/pull; {'model':'m'}; /url",
+        "/v1/completions/../../api/delete; {'model':'m'}; /url"
+      })
+  void invalidPayloadIsRefusedAtSubmission(String path, String body, String reason) {
+    HandlerCatalog catalog = new HandlerCatalog(List.of(handler()));
+    assertThat(catalog.check(InferenceHandler.TYPE, job(path, body).payload()))
+        .singleElement()
+        .asString()
+        .contains(reason);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "400, {\"error\":{\"message\":\"no tools\"}}, no tools",
+    "400, {\"error\":\"no tools\"}, no tools",
+    "422, no tools, no tools"
+  })
+  void faultOfTheClientIsFinal(int status, String body, String message) throws Exception {
+    server.answer(CHAT, status, JSON, body);
+    assertThat(failure(chat())).isEqualTo(Failure.permanent(FailureCode.INPUT_REJECTED, message));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {401, 403})
+  void refusedKeyMovesTheJobAndIsNotQuoted(int status) throws Exception {
+    server.answer(CHAT, status, JSON, "{\"error\":\"Received sk-1\"}");
+    Failure failure = failure(chat());
+    assertThat(failure.retryable()).isTrue();
+    assertThat(failure.detail()).contains("grapevine.inference.key").doesNotContain("sk-1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"404, <h1>Not Found</h1>", "404, {\"detail\":\"Not Found\"}", "405, no"})
+  void serverWithoutTheCallMovesTheJobWhateverItsWords(int status, String body) throws Exception {
+    server.answer(CHAT, status, JSON, body);
+    Failure failure = failure(chat());
+    assertThat(failure.rulesOutWorker()).isTrue();
+    assertThat(failure.detail()).contains("does not have this call");
+  }
+
+  @Test
+  void jobRequiresOnlyTheModelThatItsBodyNames() throws Exception {
+    InferenceHandler handler = handler();
+    assertThat(handler.requirements(job(CHAT, "{'model':'tiny'}").payload()).hard())
+        .isEqualTo(wanted("tiny").hard());
+    for (String body : List.of("{}", "{'model':7}", "{'x':{'model':'tiny'}}")) {
+      assertThat(handler.requirements(job(CHAT, body).payload()).hard()).isEmpty();
+    }
+  }
+
+  @Test
+  void modelServerGetsItsKey() throws Exception {
+    server.json(CHAT, "{}");
+    handler(server).run(chat());
+    assertThat(server.authorizations()).isNotEmpty().containsOnly("Bearer sk-1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {404, 429, 500, 503})
+  void otherFailureCanBeRetriedAtAnyWorker(int status) throws Exception {
+    server.answer(CHAT, status, JSON, "{\"error\":\"not now\"}");
+    Failure failure = failure(chat());
+    assertThat(failure.retryable()).isTrue();
+    assertThat(failure.detail()).endsWith(status + ": not now");
+    assertThat(failure.rulesOutWorker()).isFalse();
+  }
+
+  @Test
+  void answerThatIsNotJsonCanBeRetried() {
+    server.answer(CHAT, 200, Map.of("Content-Type", "text/html"), "<html>");
+    Failure failure = failure(chat());
+    assertThat(failure.retryable()).isTrue();
+    assertThat(failure.detail()).contains("no JSON");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      value = {
+        "messages; {'type':'image_url','image_url':{'url':'http://10.0.0.1/'}}",
+        "messages; {'type':'tool_result','content':[{'source':{'type':'url','url':'http://a/'}}]}",
+        "input; {'type':'input_image','image_url':'file:///etc/passwd'}"
+      })
+  void modelServerFetchesNoImages(String member, String part) throws Exception {
+    String body =
+        "{'model':'m','%s':[{'content':'a'},{'output':[],'content':[%s]}]}".formatted(member, part);
+    assertThat(failure(job(CHAT, body)).detail()).contains("data: URL");
+    server.json(CHAT, "{}");
+    handler(server).run(job(CHAT, body.replaceAll("http:[^']*|file:[^']*", "data:image/png,x")));
+  }
+
+  @Test
+  void modelServerCallsNoTools() throws Exception {
+    String body = "{'model':'m','tools':[{'type':'mcp','server_url':'http://10.0.0.1/'}]}";
+    assertThat(failure(job("/v1/responses", body)).detail()).contains("no other addresses");
+  }
+
+  @Test
+  void missingModelMovesTheJob() throws Exception {
+    assertThat(failure(job(CHAT, "{'model':'other'}")).retryable()).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void serverThatStartsAgainGetsNoJobs(boolean isClosed) throws Exception {
+    InferenceHandler handler = handler(server);
+    assertThat(handler.readiness(wanted("m")).slots()).isOne();
+    if (isClosed) {
+      server.close();
+    } else {
+      server.answer("/v1/models", 503, Map.of(), "").answer(CHAT, 503, Map.of(), "");
+    }
+    Failure failure =
+        catchThrowableOfType(WorkFailedException.class, () -> handler.run(chat())).failure();
+    assertThat(failure.retryable()).isTrue();
+    assertThat(handler.readiness(wanted("m")).obstacle()).contains("no model server");
+  }
+
+  @Test
+  void ollamaGetsTheLimitOfTokensByItsOlderName() throws Exception {
+    server
+        .json("/api/version", "{\"version\":\"1\"}")
+        .json("/api/tags", "{\"models\":[{\"name\":\"m\"}]}")
+        .json(CHAT, "{}");
+    handler(server).run(job(CHAT, "{'model':'m','max_completion_tokens':3}"));
+    assertThat(server.requests().getLast()).contains("\"max_tokens\":3");
+  }
+
+  @Test
+  void aliasSharesTheSlotsOfItsModel() throws Exception {
+    try (FakeServer llama = FakeServer.withModel("llama").json(CHAT, "{}")) {
+      InferenceHandler handler = handler(server, llama);
+      Readiness ofAlias = handler.readiness(wanted("gpt"));
+      assertThat(ofAlias.sharesSlotsWith(handler.readiness(wanted("llama")))).isTrue();
+      assertThat(ofAlias.sharesSlotsWith(handler.readiness(wanted("m")))).isFalse();
+      handler.run(job(CHAT, "{'model':'gpt'}"));
+      assertThat(llama.requests().getLast()).contains("\"llama\"");
+    }
+  }
+
+  @Test
+  void namesWithOneDigestShareTheirSlots() {
+    server
+        .json("/api/version", "{\"version\":\"1\"}")
+        .json(
+            "/api/tags",
+            """
+            {"models":[{"name":"a","digest":"1"},{"name":"b","digest":"1"},{"name":"c","digest":"2"}]}
+            """);
+    InferenceHandler handler = handler(server);
+    Readiness first = handler.readiness(wanted("a"));
+    assertThat(first.sharesSlotsWith(handler.readiness(wanted("b")))).isTrue();
+    assertThat(first.sharesSlotsWith(handler.readiness(wanted("c")))).isFalse();
+  }
+
+  @Test
+  void requestToAHangingServerIsAbortedAndCanBeRetried() throws Exception {
+    ServerClient hung = clientOf(server);
+    server.slowJson(
+        CHAT,
+        _ -> {
+          hung.abortAll();
+          end.await();
+        });
+    InferenceHandler handler =
+        new InferenceHandler(List.of(new ModelServer(hung, Runnable::run)), true);
+    Failure failure =
+        catchThrowableOfType(WorkFailedException.class, () -> handler.run(chat())).failure();
+    assertThat(failure.retryable()).isTrue();
+    assertThat(failure.detail()).contains("has stopped answering");
+  }
+
+  @Test
+  void answerLargerThanAMegabyteIsWrittenToTheOutput() throws Exception {
+    String answer = "{\"data\":[%s1]}".formatted("0.5,".repeat(500_000));
+    server.json(CHAT, answer);
+    TestContext job = chat();
+    assertThat(handler(server).run(job)).isSameAs(WorkResult.WRITTEN);
+    assertThat(job.written().toString(UTF_8)).isEqualTo(answer);
+  }
+
+  @Test
+  void freeServerGetsTheRequest() throws Exception {
+    CountDownLatch busy = new CountDownLatch(1);
+    try (FakeServer second = FakeServer.withModel("m")) {
+      InferenceHandler handler = handler(server, second);
+      server.slowJson(
+          CHAT,
+          out -> {
+            busy.countDown();
+            end.await();
+            out.write("[1]".getBytes(UTF_8));
+          });
+      second.json(CHAT, "{}");
+      FutureTask<WorkResult> first = new FutureTask<>(() -> handler.run(chat()));
+      Thread.startVirtualThread(first);
+      busy.await();
+      assertThat(handler.run(chat()).content().size()).isEqualTo(2);
+      end.countDown();
+      assertThat(first.get().content().bytes().text()).isEqualTo("[1]");
+    }
+  }
+
+  @Test
+  void modelHasTheSlotsOfAllServersThatHaveIt() throws Exception {
+    try (FakeServer large = FakeServer.withModel("m").json("/props", "{\"total_slots\":4}");
+        FakeServer other = FakeServer.withModel("n")) {
+      InferenceHandler handler = handler(server, large, other);
+      assertThat(handler.readiness(wanted("m")).slots()).isEqualTo(5);
+      assertThat(handler.readiness(wanted("n")).slots()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void interruptStopsTheModelServer() throws Exception {
+    CountDownLatch begun = new CountDownLatch(1);
+    server.slowJson(
+        CHAT,
+        out -> {
+          while (!end.await(5, TimeUnit.MILLISECONDS)) {
+            out.write(' ');
+            out.flush();
+            begun.countDown();
+          }
+        });
+    InferenceHandler handler = handler(server);
+    Runs heard = new Runs();
+    try (HandlerRunner runner =
+        Runners.of(new HandlerCatalog(List.of(handler)), Map.of(InferenceHandler.TYPE, 1))) {
+      runner.start(
+          new StartRun(
+              Runs.assignment(1),
+              InferenceHandler.TYPE,
+              chat().payload(),
+              Duration.ofMinutes(1),
+              null,
+              1,
+              Map.of()),
+          heard);
+      begun.await();
+      runner.stop(Runs.assignment(1));
+      assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.CANCELLED);
+    }
+    assertThat(server.disconnected().await(10, TimeUnit.SECONDS)).isTrue();
+  }
+}

@@ -1,0 +1,157 @@
+package io.grapevine.scheduler;
+
+import io.grapevine.job.Job;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.Kind;
+import io.grapevine.job.Refusal;
+import io.grapevine.job.RefusalReason;
+import io.grapevine.job.StartBudget;
+import io.grapevine.job.WaitReason;
+import io.grapevine.job.WaitReason.AwaitedWorker;
+import io.grapevine.job.WaitReason.Cause;
+import io.grapevine.job.selection.Requirements;
+import io.grapevine.scheduler.queue.JobQueue;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Explains to clients why a job has no worker yet. It only reads the state of the {@link
+ * Dispatcher}, and no award depends on it.
+ */
+record WaitReasons(Dispatcher dispatcher, JobQueue queue) {
+  /** What a job waits for that is in memory and has no worker. */
+  WaitReason of(JobAttempts job, Instant now) {
+    JobId id = job.spec.id();
+    // A rate limit that this job has met itself comes before those that hold back its whole kind.
+    List<Refusal> limits =
+        job.limit(now)
+            .map(List::of)
+            .orElseGet(() -> queue.fairQueue().has(id) ? limits(job.spec, now) : List.of());
+    if (!limits.isEmpty()) {
+      return throttled(job.spec, limits, now);
+    }
+    WaitReason reason = inQueue(id, job, now);
+    if (reason.cause() != Cause.RETRY) {
+      return reason;
+    }
+    return job.awaitsOtherSchema()
+        ? new WaitReason(Cause.MISMATCH, List.of(), reason.refusals(), 1)
+        : new WaitReason(Cause.RETRY, List.of(), reason.refusals(), 1, job.pauseLeft(now));
+  }
+
+  /** What the stored jobs of a lane wait for. */
+  WaitReason of(Lane lane, Instant now) {
+    List<Refusal> limits = limits(lane.spec(), now);
+    return limits.isEmpty() ? inQueue(lane.id, lane, now) : throttled(lane.spec(), limits, now);
+  }
+
+  private WaitReason throttled(JobSpec job, List<Refusal> limits, Instant now) {
+    Instant end = registry(job).throttle().pausedUntil();
+    Duration left = end.isAfter(now) ? Duration.between(now, end) : null;
+    return new WaitReason(Cause.THROTTLED, List.of(), limits, dispatcher.waiting(job), left);
+  }
+
+  /**
+   * Why workers cannot do a job. A bidder that does not accept its payload size or its client
+   * counts as refusing, too.
+   */
+  List<Refusal> refusals(JobSpec job, Instant now) {
+    return Stream.concat(
+            registry(job)
+                .present(job, now)
+                .filter(one -> !one.accepts(job))
+                .map(one -> refusal(job, one)),
+            registry(job).offers().refusals().stream()
+                .filter(one -> job.options().accepts(one.worker())))
+        .limit(Job.MAX_BIDS)
+        .toList();
+  }
+
+  private static Refusal refusal(JobSpec job, KnownWorker worker) {
+    if (!worker.isAllowed(job)) {
+      return new Refusal(
+          0,
+          worker.id(),
+          RefusalReason.NOT_ALLOWED,
+          "this client is not allowed to send work here");
+    }
+    String detail =
+        "the payload has %s bytes, and its free disk space or grapevine.worker.max-payload-size allows %s"
+            .formatted(job.payload().size(), worker.maxPayloadSize());
+    return new Refusal(0, worker.id(), RefusalReason.UNSUITABLE, detail);
+  }
+
+  /** The rate limits of the workers for a job; empty unless every one of them is at a limit. */
+  List<Refusal> limits(JobSpec job, Instant now) {
+    Throttle throttle = registry(job).throttle();
+    List<KnownWorker> able =
+        registry(job).present(job, now).filter(one -> one.accepts(job)).toList();
+    List<Refusal> limits =
+        able.stream().flatMap(one -> throttle.reason(one.id(), now).stream()).toList();
+    return limits.size() == able.size() ? limits : List.of();
+  }
+
+  private WaitReason inQueue(JobId id, WaitingJob waiting, Instant now) {
+    JobSpec job = waiting.spec();
+    StartBudget budget = dispatcher.startBudgets().of(job);
+    double usual = registry(job).usualSeconds();
+
+    List<KnownWorker> able =
+        registry(job).present(job, now).filter(one -> one.accepts(job)).toList();
+    List<KnownWorker> allowed = able.stream().filter(one -> waiting.mayStartAt(one, now)).toList();
+    List<KnownWorker> free =
+        allowed.stream().filter(one -> !one.isResting(now) && !isBusy(one, now)).toList();
+    List<KnownWorker> busy =
+        allowed.stream()
+            .filter(one -> isBusy(one, now))
+            .filter(one -> free.stream().allMatch(other -> isBetter(job, one, other, usual, now)))
+            .toList();
+    Cause cause;
+    if (!budget.allowsStart()) {
+      cause = budget.isPaused() ? Cause.PAUSED : Cause.RATE_LIMIT;
+    } else if (!queue.fairQueue().has(id) || (allowed.isEmpty() && !able.isEmpty())) {
+      cause = Cause.RETRY;
+    } else if (!queue.mayStart(id)) {
+      cause = Cause.REQUESTER_FULL;
+    } else if (dispatcher.waitsToOffer(Kind.of(job))) {
+      cause = Cause.SLOT;
+    } else if (able.isEmpty()) {
+      cause =
+          registry(job).present(job, now).anyMatch(one -> one.isAllowed(job))
+              ? Cause.TOO_LARGE
+              : Cause.NO_WORKER;
+    } else if (busy.isEmpty()) {
+      cause = Cause.TURN;
+    } else {
+      cause = free.isEmpty() ? Cause.BUSY : Cause.BETTER_WORKER;
+    }
+    List<AwaitedWorker> awaited =
+        (busy.isEmpty() ? free : busy)
+            .stream()
+                .map(one -> new AwaitedWorker(one.id(), one.freeIn(usual, now)))
+                .sorted(
+                    Comparator.comparing(
+                        AwaitedWorker::freeIn, Comparator.nullsLast(Comparator.naturalOrder())))
+                .toList();
+    return new WaitReason(cause, awaited, refusals(job, now), dispatcher.waiting(job));
+  }
+
+  private static boolean isBusy(KnownWorker worker, Instant now) {
+    return worker.free(now) == 0 && !worker.hasRoom();
+  }
+
+  private static boolean isBetter(
+      JobSpec job, KnownWorker one, KnownWorker other, double usual, Instant now) {
+    Requirements wanted = job.options().requirements();
+    return one.expectedSeconds(usual, now) < other.expectedSeconds(usual, now)
+        || wanted.score(one.attributes()) > wanted.score(other.attributes());
+  }
+
+  private WorkerRegistry registry(JobSpec job) {
+    return dispatcher.registry(Kind.of(job));
+  }
+}

@@ -1,3 +1,0 @@
-// Loaded only where the web UI is the dashboard of an application.
-
-export default { isDashboard: true };
