@@ -152,7 +152,7 @@ final class OutboxTable {
   List<JobId> idsAfter(@Nullable JobId last) {
     return sql.sql("SELECT id FROM " + NAME + " WHERE store_id = ? AND id > ? ORDER BY id")
         .params(storeId, last == null ? "0" : last.toString())
-        .query((row, _) -> new JobId(UUID.fromString(row.getString(1))))
+        .query((row, _) -> new JobId(UUID.fromString(row.getString("id"))))
         .list();
   }
 
@@ -172,15 +172,15 @@ final class OutboxTable {
 
   private static Optional<Row> decode(ResultSet row, int number) throws SQLException {
     try {
-      Stored stored = JsonMapper.shared().readValue(row.getBytes(2), Stored.class);
+      Stored stored = JsonMapper.shared().readValue(row.getBytes("job"), Stored.class);
       if (stored.version() > EventCodec.VERSION) {
         return Optional.empty(); // An instance of that version relays it.
       }
       JobSpec job = ((JobEvent.Submitted) EventCodec.decode(stored.submission())).spec();
-      Content payload = Content.of(job.payload().mediaType(), row.getBytes(3));
+      Content payload = Content.of(job.payload().mediaType(), row.getBytes("payload"));
       return Optional.of(new Row(job.withPayload(payload), stored.key()));
     } catch (JacksonException | IllegalArgumentException | ClassCastException damaged) {
-      LOG.warn("Job {} stays in the outbox, because its row cannot be read", row.getString(1));
+      LOG.warn("Job {} stays in the outbox, because its row cannot be read", row.getString("id"));
       return Optional.empty();
     }
   }

@@ -83,13 +83,13 @@ final class Arrivals {
   }
 
   private static Row row(ResultSet row, int number) throws SQLException {
-    String key = row.getString(2);
+    String key = row.getString("key_name");
     return new Row(
-        Columns.job(row.getBytes(1)),
-        key == null ? null : new JobStore.Key(key, Digest.ofDigest(row.getBytes(3))),
-        row.getInt(4),
-        Objects.requireNonNullElse(row.getString(5), ""),
-        row.getLong(6) == 0);
+        Columns.job(row, "job"),
+        key == null ? null : new JobStore.Key(key, Digest.ofDigest(row.getBytes("fingerprint"))),
+        row.getInt("version"),
+        Objects.requireNonNullElse(row.getString("submission"), ""),
+        row.getLong("tried_at") == 0);
   }
 
   private void decode(Row row) {

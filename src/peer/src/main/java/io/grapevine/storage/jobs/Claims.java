@@ -154,7 +154,7 @@ final class Claims implements AutoCloseable {
   }
 
   private static CancelRequested cancellation(ResultSet row, int number) throws SQLException {
-    return new CancelRequested(Columns.job(row.getBytes(1)), row.getString(2));
+    return new CancelRequested(Columns.job(row, "id"), row.getString("cancellation"));
   }
 
   // Claims

@@ -180,7 +180,7 @@ final class JobTables {
     batch
         .queryAll(
             sql("take_unique_keys"),
-            (row, _) -> Map.entry(Digest.ofDigest(row.getBytes(1)), Columns.job(row.getBytes(2))),
+            (row, _) -> Map.entry(Digest.ofDigest(row.getBytes("name")), Columns.job(row, "job")),
             rows)
         .forEach(taken -> holders.put(taken.getKey(), taken.getValue()));
     Map<JobId, JobId> others = new HashMap<>();
@@ -543,7 +543,7 @@ final class JobTables {
     return among(batch, "locked_jobs", jobs);
   }
 
-  /** Reads a job's id from the first column. */
+  /** Reads a job's id from a query that returns a single column. */
   static JobId id(ResultSet row, int number) throws SQLException {
     return Columns.job(row.getBytes(1));
   }
@@ -570,11 +570,13 @@ final class JobTables {
         .query(
             (row, _) ->
                 new KeyUse(
-                    Digest.ofDigest(row.getBytes(1)),
-                    Columns.job(row.getBytes(2)),
-                    Instant.EPOCH.plusNanos(row.getLong(3)),
-                    row.getString(4) == null ? null : JobStatus.valueOf(row.getString(4)),
-                    Instant.EPOCH.plusNanos(row.getLong(5))))
+                    Digest.ofDigest(row.getBytes("fingerprint")),
+                    Columns.job(row, "job"),
+                    Columns.instant(row, "submitted_at"),
+                    row.getString("outcome") == null
+                        ? null
+                        : JobStatus.valueOf(row.getString("outcome")),
+                    Columns.instant(row, "finished_at")))
         .optional();
   }
 
@@ -609,7 +611,7 @@ final class JobTables {
       history.add(
           new JobEvent.Concluded(
               job.id(),
-              Instant.EPOCH.plusNanos(row.getLong("finished_at")),
+              Columns.instant(row, "finished_at"),
               isDamaged ? Outcome.faulted(job, true) : rejected(job)));
       job = job.apply(history.getLast());
     }
@@ -655,7 +657,7 @@ final class JobTables {
   Claimed claimed(ResultSet row, int number) throws SQLException {
     long expiresAt = row.getLong("expires_at");
     Instant expiry = row.wasNull() ? null : Instant.EPOCH.plusNanos(expiresAt);
-    JobId id = Columns.job(row.getBytes("id"));
+    JobId id = Columns.job(row, "id");
     String reason = row.getString("cancellation");
     return new Claimed(
         id,
@@ -663,7 +665,7 @@ final class JobTables {
         expiry,
         row.getInt("version"),
         row.getString("history"),
-        contents.read(row));
+        contents.read(row, "payload"));
   }
 
   /** Decodes a claimed job, whose payload may be damaged. */
@@ -692,7 +694,7 @@ final class JobTables {
 
   private static boolean addIfSound(ResultSet row, Map<JobId, Job> jobs) throws SQLException {
     try {
-      jobs.put(id(row, 0), stored(row).job());
+      jobs.put(Columns.job(row, "id"), stored(row).job());
       return true;
     } catch (DamagedJobException | StoreException _) {
       return false; // A job that is damaged, or of a newer version, must not hide the others.
@@ -721,13 +723,13 @@ final class JobTables {
   private Optional<Content> content(JobId id, String name, String tableAndKey) {
     String query =
         "SELECT #_type, #_digest, #, #_large, (SELECT size FROM large_contents WHERE"
-            + " large_contents.id = #_large) FROM "
+            + " large_contents.id = #_large) AS #_large_size FROM "
             + tableAndKey
             + " = ? AND #_type IS NOT NULL";
     return reads
         .sql(query.replace("#", name))
         .param(Columns.id(id))
-        .query((row, _) -> contents.read(row))
+        .query((row, _) -> contents.read(row, name))
         .optional();
   }
 
@@ -751,7 +753,7 @@ final class JobTables {
     return reads
         .sql("SELECT retried_by FROM jobs WHERE id = ? AND retried_by IS NOT NULL")
         .param(Columns.id(id))
-        .query((row, _) -> Columns.job(row.getBytes(1)))
+        .query((row, _) -> Columns.job(row, "retried_by"))
         .optional();
   }
 
@@ -856,7 +858,7 @@ final class JobTables {
     return reads
         .sql("SELECT id FROM jobs" + where + order)
         .params(where.values())
-        .query((row, number) -> Columns.job(row.getBytes(1)))
+        .query(JobTables::id)
         .list();
   }
 }

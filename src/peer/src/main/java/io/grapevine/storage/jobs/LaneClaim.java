@@ -135,6 +135,6 @@ record LaneClaim(JobTables tables, SqlQueues queues, Claim claim, Place from) {
   }
 
   private static Place place(ResultSet row, int number) throws SQLException {
-    return new Place(row.getLong("due_at"), Columns.job(row.getBytes("id")));
+    return new Place(row.getLong("due_at"), Columns.job(row, "id"));
   }
 }

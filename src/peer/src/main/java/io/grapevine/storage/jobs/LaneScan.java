@@ -125,13 +125,13 @@ final class LaneScan {
         .query(
             (row, _) ->
                 new Head(
-                    row.getLong(1),
-                    Columns.job(row.getBytes(2)),
-                    row.getLong(3),
-                    row.getInt(4),
-                    row.getString(5),
-                    row.getInt(6),
-                    row.getLong(7)))
+                    row.getLong("lane"),
+                    Columns.job(row, "id"),
+                    row.getLong("content_size"),
+                    row.getInt("version"),
+                    row.getString("submission"),
+                    row.getInt("job_count"),
+                    row.getLong("due_at")))
         .optional();
   }
 }

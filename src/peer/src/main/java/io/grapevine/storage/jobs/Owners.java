@@ -48,7 +48,7 @@ final class Owners {
             + (onlyIfOver ? " WHERE owners.fenced = 1 OR owners.lease_until < " + now : "")
             + " RETURNING epoch";
     List<Long> epoch =
-        batch.query(sql, (row, _) -> row.getLong(1), self.toString(), lease.toMillis());
+        batch.query(sql, (row, _) -> row.getLong("epoch"), self.toString(), lease.toMillis());
     return epoch.isEmpty() ? 0 : epoch.getFirst();
   }
 
@@ -115,7 +115,9 @@ final class Owners {
         .sql(
             "SELECT peer, network FROM owners WHERE network IS NOT NULL AND lease_until > "
                 + dialect.nowMillis())
-        .query((row, _) -> Map.entry(row.getString(1), List.of(row.getString(2).split(" ", -1))))
+        .query(
+            (row, _) ->
+                Map.entry(row.getString("peer"), List.of(row.getString("network").split(" ", -1))))
         .list()
         .stream()
         .filter(peer -> Collections.disjoint(own, peer.getValue()))
@@ -162,7 +164,12 @@ final class Owners {
             + " ORDER BY peer";
     return batch.query(
         sql,
-        (row, _) -> new Gone(row.getString(1), row.getLong(2), row.getLong(3), row.getInt(4) != 0),
+        (row, _) ->
+            new Gone(
+                row.getString("peer"),
+                row.getLong("epoch"),
+                row.getLong("lease_until"),
+                row.getInt("fenced") != 0),
         self.toString());
   }
 

@@ -167,14 +167,14 @@ final class Parent {
 
   private static Row row(ResultSet row, int number) throws SQLException {
     return new Row(
-        Columns.job(row.getBytes(1)),
-        row.getInt(2),
-        row.getLong(3),
-        row.getString(4),
-        row.getBoolean(5),
-        row.getBoolean(6),
-        row.getString(7),
-        QueueWatch.time(row, 8));
+        Columns.job(row, "root"),
+        row.getInt("depth"),
+        row.getLong("version"),
+        row.getString("state"),
+        row.getBoolean("is_deleted"),
+        row.getBoolean("is_waiting"),
+        row.getString("cancellation"),
+        QueueWatch.time(row, "expires_at"));
   }
 
   private void takeTurn() throws IOException {
@@ -491,10 +491,10 @@ final class Parent {
     RowMapper<Uncounted> mapper =
         (it, _) ->
             new Uncounted(
-                Columns.job(it.getBytes(1)),
-                JobStatus.valueOf(it.getString(2)),
-                it.getLong(3),
-                it.getInt(4));
+                Columns.job(it, "id"),
+                JobStatus.valueOf(it.getString("outcome")),
+                it.getLong("content_size"),
+                it.getInt("place"));
     for (Uncounted child :
         context.call(batch -> batch.query(sql("uncounted_children"), mapper, id(), PORTION))) {
       boolean isShown = child.place() <= state.made;
@@ -645,7 +645,7 @@ final class Parent {
     var next =
         batch.query(
             trees.sql("next_to_delete"),
-            (row, _) -> Map.entry(Columns.job(row.getBytes(1)), row.getBoolean(2)),
+            (row, _) -> Map.entry(Columns.job(row, "job"), row.getBoolean("is_own")),
             id,
             SqlJobTrees.PAGE);
     List<JobId> own =

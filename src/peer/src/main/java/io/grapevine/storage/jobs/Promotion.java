@@ -128,7 +128,8 @@ final class Promotion {
     }
     var _ = tables.awaitEnds(batch, unsettled);
     RowMapper<Ready> mapper =
-        (row, _) -> new Ready(Columns.job(row.getBytes(1)), row.getLong(2), row.getBoolean(3));
+        (row, _) ->
+            new Ready(Columns.job(row, "id"), row.getLong("lane"), row.getBoolean("is_parent"));
     List<Ready> moved =
         ready.isEmpty()
             ? List.of()
@@ -158,10 +159,10 @@ final class Promotion {
     RowMapper<Ended> mapper =
         (row, _) ->
             new Ended(
-                Columns.job(row.getBytes(1)),
-                JobStatus.valueOf(row.getString(2)),
-                row.getString(3),
-                row.getString(4));
+                Columns.job(row, "id"),
+                JobStatus.valueOf(row.getString("outcome")),
+                row.getString("concurrency_key"),
+                row.getString("result_type"));
     Map<JobId, Ended> ends = new HashMap<>();
     for (Ended job : step(batch.query(tables.sql("notice_ends"), mapper, MAX_STEP))) {
       ends.put(job.id(), job);
@@ -184,7 +185,9 @@ final class Promotion {
     RowMapper<Successor> mapper =
         (row, _) ->
             new Successor(
-                Columns.job(row.getBytes(1)), Columns.job(row.getBytes(2)), row.getInt(3) == 0);
+                Columns.job(row, "predecessor"),
+                Columns.job(row, "job"),
+                row.getInt("available") == 0);
     Set<JobId> successors = new HashSet<>();
     batch.queryAll(tables.sql("next_successors"), mapper, rows).stream()
         .collect(Collectors.groupingBy(Successor::predecessor))
@@ -206,10 +209,10 @@ final class Promotion {
     RowMapper<Link> mapper =
         (row, _) ->
             new Link(
-                requireNonNull(ends.get(Columns.job(row.getBytes(1)))),
-                Columns.job(row.getBytes(2)),
-                row.getInt(3) == 1,
-                row.getBoolean(4));
+                requireNonNull(ends.get(Columns.job(row, "predecessor"))),
+                Columns.job(row, "job"),
+                row.getInt("vital") == 1,
+                row.getBoolean("needs_result"));
     List<@Nullable Object[]> cancellations = new ArrayList<>();
     Map<JobId, Ended> sources = new HashMap<>();
     Map<JobId, String> errors =
@@ -244,7 +247,10 @@ final class Promotion {
     RowMapper<Chained> mapper =
         (row, _) ->
             new Chained(
-                Columns.job(row.getBytes(1)), row.getLong(2), row.getInt(3), row.getString(4));
+                Columns.job(row, "id"),
+                row.getLong("content_size"),
+                row.getInt("version"),
+                row.getString("submission"));
     List<@Nullable Object[]> payloads = new ArrayList<>();
     List<@Nullable Object[]> lanes = new ArrayList<>();
     for (Chained job :
@@ -259,7 +265,8 @@ final class Promotion {
       laneOf(job).ifPresent(lane -> lanes.add(new Object[] {lane, Columns.id(job.id())}));
     }
     batch.executeAll(tables.sql("set_lane"), lanes);
-    RowMapper<Object[]> contentAndJob = (row, _) -> new Object[] {row.getBytes(2), row.getBytes(1)};
+    RowMapper<Object[]> contentAndJob =
+        (row, _) -> new Object[] {row.getBytes("payload_large"), row.getBytes("job")};
     for (Object[] use : batch.queryAll(tables.sql("pass_result"), contentAndJob, payloads)) {
       if (use[0] != null) {
         batch.add(tables.sql("use_content"), use);
@@ -281,7 +288,8 @@ final class Promotion {
   }
 
   private void passTime() throws SQLException {
-    RowMapper<Due> mapper = (row, _) -> new Due(Columns.job(row.getBytes(1)), row.getString(2));
+    RowMapper<Due> mapper =
+        (row, _) -> new Due(Columns.job(row, "id"), row.getString("wanted_key"));
     List<JobId> needKeys = new ArrayList<>();
     for (Due job : step(batch.query(tables.sql("due_jobs"), mapper, now, MAX_STEP))) {
       (job.wantedKey() == null ? ready : needKeys).add(job.id());
@@ -302,7 +310,10 @@ final class Promotion {
     RowMapper<Candidate> mapper =
         (row, _) ->
             new Candidate(
-                Columns.job(row.getBytes(1)), row.getString(2), row.getInt(3), row.getInt(4));
+                Columns.job(row, "id"),
+                row.getString("concurrency_key"),
+                row.getInt("max_holders"),
+                row.getInt("holders"));
     Map<String, List<JobId>> allowed = new HashMap<>();
     for (Candidate job : batch.queryAll(tables.sql("next_of_keys"), mapper, rows)) {
       List<JobId> ahead = allowed.computeIfAbsent(job.key(), _ -> new ArrayList<>());

@@ -125,7 +125,8 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
       count();
     }
     Map<WorkType, Long> dead = new HashMap<>();
-    RowCallbackHandler addDead = row -> dead.put(new WorkType(row.getString(1)), row.getLong(2));
+    RowCallbackHandler addDead =
+        row -> dead.put(new WorkType(row.getString("type")), row.getLong("job_count"));
     reads.sql(tables.sql("count_dead")).query(addDead);
     synchronized (this) {
       return Stream.of(current.due, current.scheduled, current.running, dead)
@@ -172,12 +173,11 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
   }
 
   private static void add(ResultSet row, Tally tally) throws SQLException {
-    long jobs = row.getLong(4);
-    WorkType type = new WorkType(row.getString(2));
-    tally.add(row.getString(1), new Size(jobs, row.getLong(5)));
-    switch (row.getString(3)) {
-      case "DUE" ->
-          tally.due.merge(type, new Due(jobs, Instant.EPOCH.plusNanos(row.getLong(6))), Due::plus);
+    long jobs = row.getLong("job_count");
+    WorkType type = new WorkType(row.getString("type"));
+    tally.add(row.getString("client"), new Size(jobs, row.getLong("bytes")));
+    switch (row.getString("state")) {
+      case "DUE" -> tally.due.merge(type, new Due(jobs, Columns.instant(row, "oldest")), Due::plus);
       case "SCHEDULED" -> tally.scheduled.merge(type, jobs, Long::sum);
       default -> tally.running.merge(type, jobs, Long::sum);
     }
@@ -197,9 +197,9 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
               .query(
                   (row, _) ->
                       new Wait(
-                          Reason.valueOf(row.getString(1)),
-                          row.getLong(2),
-                          Instant.EPOCH.plusNanos(row.getLong(3)),
+                          Reason.valueOf(row.getString("waits_for")),
+                          row.getLong("lane"),
+                          Columns.instant(row, "wake_at"),
                           unfinished))
               .optional();
         });
@@ -214,17 +214,17 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
                 .query(
                     (row, _) ->
                         new Queues.Ends(
-                            new WorkType(row.getString(1)),
-                            row.getLong(2),
-                            row.getBoolean(3),
-                            row.getLong(4)))
+                            new WorkType(row.getString("type")),
+                            row.getLong("period_index"),
+                            row.getBoolean("succeeded"),
+                            row.getLong("job_count")))
                 .list());
   }
 
   /** Counts the idempotency keys of each client. Waits for the store. */
   Map<String, Long> countKeys() {
     Map<String, Long> counted = new HashMap<>();
-    RowCallbackHandler add = row -> counted.put(row.getString(1), row.getLong(2));
+    RowCallbackHandler add = row -> counted.put(row.getString("client"), row.getLong("key_count"));
     reads.sql(tables.sql("count_keys")).query(add);
     keys = counted;
     return counted;

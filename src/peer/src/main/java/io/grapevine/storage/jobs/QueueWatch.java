@@ -209,16 +209,16 @@ final class QueueWatch implements AutoCloseable {
 
   private static Look look(ResultSet row) throws SQLException {
     return new Look(
-        time(row, 1),
-        time(row, 2),
-        row.getInt(3) == 1,
-        row.getBoolean(4),
-        row.getBoolean(5),
-        row.getBoolean(6));
+        time(row, "next_due_at"),
+        time(row, "next_expiry"),
+        row.getInt("has_ends") == 1,
+        row.getBoolean("has_successors"),
+        row.getBoolean("has_cancellations"),
+        row.getBoolean("has_arrivals"));
   }
 
   /** Reads a time that is null if it never comes. */
-  static Instant time(ResultSet row, int column) throws SQLException {
+  static Instant time(ResultSet row, String column) throws SQLException {
     long nanos = row.getLong(column);
     return row.wasNull() ? Instant.MAX : Instant.EPOCH.plusNanos(nanos);
   }
@@ -283,7 +283,7 @@ final class QueueWatch implements AutoCloseable {
   }
 
   private static Doomed doomed(ResultSet row, int number) throws SQLException {
-    return new Doomed(Columns.job(row.getBytes(1)), row.getLong(2));
+    return new Doomed(Columns.job(row, "id"), row.getLong("content_size"));
   }
 
   /** Claims some of these jobs, and returns whether to look for more at once. */

@@ -70,7 +70,8 @@ final class Retention implements AutoCloseable {
   /** Sums up the accounts from the index alone. */
   private static final String ACCOUNTS =
       """
-      SELECT client, outcome, count(*) FILTER (WHERE %s), sum(content_size) FILTER (WHERE %<s), min(finished_at)
+      SELECT client, outcome, count(*) FILTER (WHERE %s) AS job_count,
+        sum(content_size) FILTER (WHERE %<s) AS bytes, min(finished_at) AS oldest
       FROM jobs WHERE outcome IS NOT NULL AND parent IS NULL AND %s GROUP BY outcome, client
       """
           .formatted(SMALL_OR_OLD, NO_CALLBACK);
@@ -201,7 +202,9 @@ final class Retention implements AutoCloseable {
     List<Payload> oldest =
         batch.query(
             tables.sql("next_payloads"),
-            (row, _) -> new Payload(Columns.job(row.getBytes(1)), row.getString(2), row.getLong(3)),
+            (row, _) ->
+                new Payload(
+                    Columns.job(row, "id"), row.getString("client"), row.getLong("payload_size")),
             Bytes.MAX_ARRAY,
             sparedSince,
             JOBS_PER_WRITE);
@@ -275,10 +278,10 @@ final class Retention implements AutoCloseable {
         .query(
             (row, _) ->
                 new Account(
-                    row.getString(1),
-                    JobStatus.valueOf(row.getString(2)),
-                    new Size(row.getLong(3), row.getLong(4)),
-                    row.getLong(5)))
+                    row.getString("client"),
+                    JobStatus.valueOf(row.getString("outcome")),
+                    new Size(row.getLong("job_count"), row.getLong("bytes")),
+                    row.getLong("oldest")))
         .list();
   }
 
@@ -337,7 +340,9 @@ final class Retention implements AutoCloseable {
     String sql =
         "SELECT id, content_size, finished_at FROM jobs WHERE outcome IS NOT NULL AND " + condition;
     RowMapper<Finished> mapper =
-        (row, _) -> new Finished(Columns.job(row.getBytes(1)), row.getLong(2), row.getLong(3));
+        (row, _) ->
+            new Finished(
+                Columns.job(row, "id"), row.getLong("content_size"), row.getLong("finished_at"));
     return StoreFailures.await(
         database.writer().call(batch -> batch.query(sql, mapper, values)), WRITE_LIMIT);
   }

@@ -125,8 +125,8 @@ final class SqlCallbackStore implements CallbackStore {
   @Override
   public Map<String, Integer> pendingByClient() {
     RowMapper<Map.Entry<String, Integer>> count =
-        (row, _) -> Map.entry(row.getString(1), row.getInt(2));
-    return query("client, count(*)", pendingHere(), "GROUP BY client", count).stream()
+        (row, _) -> Map.entry(row.getString("client"), row.getInt("pending"));
+    return query("client, count(*) AS pending", pendingHere(), "GROUP BY client", count).stream()
         .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, Map.Entry::getValue));
   }
 
@@ -196,10 +196,7 @@ final class SqlCallbackStore implements CallbackStore {
 
   private static Entry entry(ResultSet row) throws SQLException {
     return new Entry(
-        Columns.job(row.getBytes("job")),
-        row.getString("client"),
-        row.getString("receiver"),
-        status(row));
+        Columns.job(row, "job"), row.getString("client"), row.getString("receiver"), status(row));
   }
 
   private static CallbackStatus status(ResultSet row) throws SQLException {

@@ -41,7 +41,9 @@ record SqlJobLogs(Database database, JobTables tables) implements JobLogs {
                     .reads()
                     .sql(tables.sql("read_log"))
                     .params(Columns.id(attempt.job()), attempt.number(), after)
-                    .query((row, _) -> new LogPiece(row.getLong(1), Bytes.wrap(row.getBytes(2))))
+                    .query(
+                        (row, _) ->
+                            new LogPiece(row.getLong("ends_at"), Bytes.wrap(row.getBytes("piece"))))
                     .list());
     ByteArrayOutputStream text = new ByteArrayOutputStream();
     pieces.forEach(piece -> text.writeBytes(piece.text().array()));

@@ -52,10 +52,10 @@ final class SqlJobTrees implements JobTrees {
   public Counts counts(JobId parent) {
     RowMapper<Counts> mapper =
         (row, _) -> {
-          ParentState it = ParentState.of(row.getString(1));
+          ParentState it = ParentState.of(row.getString("state"));
           return new Counts(
               it.isChecked ? it.listed : 0,
-              it.lastStep == null ? row.getInt(2) : 0,
+              it.lastStep == null ? row.getInt("running") : 0,
               it.succeeded,
               it.failed,
               it.lastStep);
@@ -99,13 +99,13 @@ final class SqlJobTrees implements JobTrees {
   }
 
   private Ended ended(ResultSet row, int number) throws SQLException {
-    JobId job = Columns.job(row.getBytes(6));
-    Content small = row.getBytes(3) == null ? null : database.contents().read(row);
+    JobId job = Columns.job(row, "job");
+    Content small = row.getBytes("result") == null ? null : database.contents().read(row, "result");
     return new Ended(
         job,
-        row.getInt(7),
-        row.getInt(8),
-        row.getBoolean(9) ? null : GONE,
+        row.getInt("place"),
+        row.getInt("ended"),
+        row.getBoolean("succeeded") ? null : GONE,
         () -> small == null ? resultOf(job) : small);
   }
 
@@ -117,7 +117,7 @@ final class SqlJobTrees implements JobTrees {
 
   @Override
   public int sequenceOf(JobId parent, int place) {
-    return query("sequence_of", (row, _) -> row.getInt(1), Columns.id(parent), place).stream()
+    return query("sequence_of", (row, _) -> row.getInt("ended"), Columns.id(parent), place).stream()
         .findFirst()
         .orElse(0);
   }

@@ -38,11 +38,11 @@ public final class SqlPeerNames implements PeerNames.Archive {
           .param(2 * PeerNames.MAX_SIZE)
           .query(
               row -> {
-                long millis = row.getLong(3);
+                long millis = row.getLong("last_seen");
                 Instant seen = millis == 0 ? null : Instant.ofEpochMilli(millis);
                 names.putFirst(
-                    Columns.peer(row.getString(1)),
-                    new Entry(row.getString(2), seen, row.getBoolean(4)));
+                    Columns.peer(row, "peer"),
+                    new Entry(row.getString("name"), seen, row.getBoolean("departed")));
               });
       return names;
     } catch (DataAccessException broken) {
@@ -58,7 +58,7 @@ public final class SqlPeerNames implements PeerNames.Archive {
           .reads()
           .sql("SELECT name FROM peer_names WHERE peer = ?")
           .param(peer.toString())
-          .query((row, _) -> row.getString(1))
+          .query((row, _) -> row.getString("name"))
           .optional();
     } catch (DataAccessException _) {
       return Optional.empty();

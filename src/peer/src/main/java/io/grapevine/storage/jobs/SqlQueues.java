@@ -254,7 +254,7 @@ final class SqlQueues implements Queues {
         database
             .reads()
             .sql(sql.get(by == WorkRole.WORKER ? "rewards_by_worker" : "rewards_by_requester"))
-            .query((row, _) -> Map.entry(Columns.peer(row.getString(1)), row.getLong(2)));
+            .query((row, _) -> Map.entry(Columns.peer(row, "peer"), row.getLong("total")));
     return StoreFailures.read(query::list).stream()
         .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
   }

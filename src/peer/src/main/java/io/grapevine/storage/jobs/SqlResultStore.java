@@ -10,7 +10,6 @@ import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
-import io.grapevine.storage.sql.LargeContents;
 import io.grapevine.storage.sql.StoreException;
 import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;
@@ -20,7 +19,6 @@ import java.io.UncheckedIOException;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -90,7 +88,7 @@ public final class SqlResultStore implements ResultStore {
         Digest.ofDigest(row.getBytes("digest")),
         size,
         new Usage(Duration.ofNanos(row.getLong("run_time")), row.getLong("payload_size"), size),
-        Instant.ofEpochSecond(0, row.getLong("finished_at")));
+        Columns.instant(row, "finished_at"));
   }
 
   @Override
@@ -133,12 +131,16 @@ public final class SqlResultStore implements ResultStore {
 
   @Override
   public CompletableFuture<Optional<Content>> load(Assignment assignment) {
+    String sql =
+        "SELECT media_type AS result_type, digest AS result_digest, content AS result,"
+            + " large AS result_large, (SELECT size FROM large_contents WHERE id = large)"
+            + " AS result_large_size FROM worker_results";
     return read(() ->
             database
                 .reads()
-                .sql("SELECT " + LargeContents.COLUMNS + " FROM worker_results c" + BY_KEY)
+                .sql(sql + BY_KEY)
                 .params(key(assignment))
-                .query((row, _) -> database.contents().read(row))
+                .query((row, _) -> database.contents().read(row, "result"))
                 .optional())
         .thenApply(result -> result.map(SqlResultStore::checked));
   }
@@ -172,8 +174,8 @@ public final class SqlResultStore implements ResultStore {
 
   private static Assignment assignment(ResultSet row) throws SQLException {
     return new Assignment(
-        Columns.peer(row.getString("requester")),
-        new AttemptId(Columns.job(row.getBytes("job")), row.getInt("attempt")),
+        Columns.peer(row, "requester"),
+        new AttemptId(Columns.job(row, "job"), row.getInt("attempt")),
         new ReservationId(row.getLong("reservation")));
   }
 

@@ -120,7 +120,9 @@ final class SqlScheduleStore implements ScheduleStore {
 
   @Override
   public Outlook outlook() {
-    return select("outlook", (row, _) -> new Outlook(QueueWatch.time(row, 1), row.getInt(2)))
+    return select(
+            "outlook",
+            (row, _) -> new Outlook(QueueWatch.time(row, "next_run_at"), row.getInt("skipping")))
         .getFirst();
   }
 
@@ -179,14 +181,14 @@ final class SqlScheduleStore implements ScheduleStore {
     byte[] last = row.getBytes("last_job");
     String status = row.getString("last_status");
     long skipped = row.getLong("skipped");
-    Instant skippedAt = Instant.EPOCH.plusNanos(row.getLong("skipped_at"));
+    Instant skippedAt = Columns.instant(row, "skipped_at");
     return new Schedule(
         new Schedule.Id(row.getString("name"), row.getString("client")),
         Schedule.Origin.valueOf(row.getString("origin")),
         definition(row),
         row.getInt("paused") == 1,
-        Instant.EPOCH.plusNanos(row.getLong("next_run_at")),
-        Instant.EPOCH.plusNanos(row.getLong("planned_at")),
+        Columns.instant(row, "next_run_at"),
+        Columns.instant(row, "planned_at"),
         last == null ? null : Columns.job(last),
         status == null ? null : JobStatus.valueOf(status),
         skipped == 0 ? null : new Schedule.Skips(skipped, skippedAt, row.getString("skip_reason")));

@@ -59,7 +59,8 @@ public final class StoreNetwork {
                 .sql(sql)
                 .param(self.toString())
                 .query(
-                    (row, _) -> Map.entry(Columns.peer(row.getString(1)), parse(row.getString(2))))
+                    (row, _) ->
+                        Map.entry(Columns.peer(row, "peer"), parse(row.getString("addresses"))))
                 .list()
                 .stream()
                 .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)));

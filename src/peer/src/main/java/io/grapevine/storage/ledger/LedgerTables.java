@@ -184,8 +184,8 @@ final class LedgerTables {
         .query(
             row -> {
               youngest.put(
-                  parsed.computeIfAbsent(row.getString(1), Columns::peer),
-                  Columns.job(row.getBytes(2)));
+                  parsed.computeIfAbsent(row.getString("requester"), Columns::peer),
+                  Columns.job(row, "youngest"));
             });
     return youngest;
   }
@@ -198,18 +198,18 @@ final class LedgerTables {
             row -> {
               WorkTotal total =
                   new WorkTotal(
-                      Columns.peer(row.getString(2)),
-                      row.getLong(3),
-                      Duration.ofNanos(row.getLong(4)),
-                      row.getLong(5),
-                      row.getLong(6));
-              totals.restore(WorkRole.valueOf(row.getString(1)), total);
+                      Columns.peer(row, "peer"),
+                      row.getLong("jobs"),
+                      Duration.ofNanos(row.getLong("run_time")),
+                      row.getLong("payload_bytes"),
+                      row.getLong("result_bytes"));
+              totals.restore(WorkRole.valueOf(row.getString("role")), total);
             });
     reads
         .sql("SELECT requester, job FROM ledger_horizons")
         .query(
             row -> {
-              totals.dropped(Columns.peer(row.getString(1)), Columns.job(row.getBytes(2)));
+              totals.dropped(Columns.peer(row, "requester"), Columns.job(row, "job"));
             });
     return totals;
   }
@@ -217,11 +217,12 @@ final class LedgerTables {
   /** The sequence of the first entry, and the one after the last. Each change moves one of them. */
   record Extent(long first, long next) {
     private static final String QUERY =
-        "SELECT coalesce((SELECT min(envelope) FROM ledger_envelopes), 1), coalesce((SELECT"
-            + " envelope + length(marks) FROM ledger_envelopes ORDER BY envelope DESC LIMIT 1), 1)";
+        "SELECT coalesce((SELECT min(envelope) FROM ledger_envelopes), 1) AS first_sequence,"
+            + " coalesce((SELECT envelope + length(marks) FROM ledger_envelopes"
+            + " ORDER BY envelope DESC LIMIT 1), 1) AS next_sequence";
 
     private static Extent of(ResultSet row, int number) throws SQLException {
-      return new Extent(row.getLong(1), row.getLong(2));
+      return new Extent(row.getLong("first_sequence"), row.getLong("next_sequence"));
     }
   }
 
@@ -280,7 +281,7 @@ final class LedgerTables {
         .params(from, maxCount, maxBytes)
         .query(
             row -> {
-              found.put(row.getLong(1), Bytes.wrap(row.getBytes(2)));
+              found.put(row.getLong("envelope"), Bytes.wrap(row.getBytes("content")));
             });
     return found;
   }
@@ -304,7 +305,7 @@ final class LedgerTables {
         reads
             .sql("SELECT job FROM ledger_jobs WHERE scope = ? ORDER BY job DESC LIMIT 1")
             .param(scope)
-            .query((row, _) -> Columns.job(row.getBytes(1)))
+            .query((row, _) -> Columns.job(row, "job"))
             .optional()
             .map(last -> jobs.stream().filter(job -> job.compareTo(last) <= 0).collect(toSet()))
             .orElse(Set.of());
@@ -324,8 +325,8 @@ final class LedgerTables {
         .query(
             row -> {
               byEnvelope
-                  .computeIfAbsent(row.getLong(1), _ -> new HashSet<>())
-                  .add(Columns.job(row.getBytes(2)));
+                  .computeIfAbsent(row.getLong("envelope"), _ -> new HashSet<>())
+                  .add(Columns.job(row, "job"));
             });
     List<LedgerEntry> found = new ArrayList<>();
     for (int read = 0; read < MAX_COMPARED && !byEnvelope.isEmpty(); read++) {
@@ -391,9 +392,9 @@ final class LedgerTables {
         .params(envelope)
         .query(
             row -> {
-              Instant at = Instant.ofEpochSecond(0, row.getLong(1));
-              byte[] marks = row.getBytes(2);
-              List<Outcome> outcomes = outcomes(envelope, row.getBytes(3));
+              Instant at = Columns.instant(row, "received_at");
+              byte[] marks = row.getBytes("marks");
+              List<Outcome> outcomes = outcomes(envelope, row.getBytes("content"));
               for (int place = 0; place < Math.min(marks.length, outcomes.size()); place++) {
                 if (marks[place] != 0) {
                   boolean isConflicting = marks[place] == CONFLICTING;

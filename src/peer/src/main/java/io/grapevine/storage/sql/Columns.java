@@ -3,6 +3,8 @@ package io.grapevine.storage.sql;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
 import java.nio.ByteBuffer;
+import java.sql.ResultSet;
+import java.sql.SQLException;
 import java.time.Instant;
 import java.util.UUID;
 import java.util.zip.CRC32C;
@@ -27,10 +29,23 @@ public final class Columns {
     return new JobId(new UUID(bytes.getLong(), bytes.getLong()));
   }
 
+  public static JobId job(ResultSet row, String column) throws SQLException {
+    return job(row.getBytes(column));
+  }
+
   public static PeerId peer(String text) {
     return PeerId.ofText(text)
         .orElseThrow(
             () -> new StoreException("the store holds '" + text + "', which is not a peer id"));
+  }
+
+  public static PeerId peer(ResultSet row, String column) throws SQLException {
+    return peer(row.getString(column));
+  }
+
+  /** Reads a time that was stored as {@link #nanos}. NULL is read as {@link Instant#EPOCH}. */
+  public static Instant instant(ResultSet row, String column) throws SQLException {
+    return Instant.EPOCH.plusNanos(row.getLong(column));
   }
 
   /** The CRC-32C of these arrays, one after the other. */

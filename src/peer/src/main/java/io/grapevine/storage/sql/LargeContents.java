@@ -48,11 +48,6 @@ import org.springframework.dao.DataAccessException;
  * threads.
  */
 public final class LargeContents {
-  /** The columns for {@link #read}, of a table that is called {@code c} in the query. */
-  public static final String COLUMNS =
-      "c.media_type, c.digest, c.content, c.large, (SELECT size FROM large_contents WHERE id ="
-          + " c.large)";
-
   private static final Logger LOG = LoggerFactory.getLogger(LargeContents.class);
 
   /**
@@ -250,21 +245,24 @@ public final class LargeContents {
   }
 
   /**
-   * The content of a row that begins with columns like {@link #COLUMNS}. Parts are read when they
-   * are needed.
+   * Reads a content from five columns of a row. Parts are read when they are needed.
+   *
+   * @param prefix the start of the columns' names. For example, "result" stands for {@code result},
+   *     {@code result_type}, {@code result_digest}, {@code result_large} and {@code
+   *     result_large_size}, which is the size in {@code large_contents}
    */
-  public Content read(ResultSet row) throws SQLException {
-    String mediaType = row.getString(1);
-    byte[] digest = row.getBytes(2);
-    byte[] id = row.getBytes(4);
-    long size = row.getLong(5);
+  public Content read(ResultSet row, String prefix) throws SQLException {
+    String mediaType = row.getString(prefix + "_type");
+    byte[] digest = row.getBytes(prefix + "_digest");
+    byte[] id = row.getBytes(prefix + "_large");
+    long size = row.getLong(prefix + "_large_size");
     try {
       Digest expected = Digest.ofDigest(digest);
       if (id != null && size > 0) {
         return new Content(
             mediaType, Bytes.of(new Parts(this, hex(id), size, expected), size), expected);
       }
-      byte[] bytes = row.getBytes(3);
+      byte[] bytes = row.getBytes(prefix);
       Content found = Content.of(mediaType, bytes);
       return found.digest().equals(expected)
           ? found
@@ -306,7 +304,7 @@ public final class LargeContents {
         database
             .reads()
             .sql("SELECT id, size FROM large_contents WHERE " + unused)
-            .query((row, _) -> new Unused(hex(row.getBytes(1)), row.getLong(2)))
+            .query((row, _) -> new Unused(hex(row.getBytes("id")), row.getLong("size")))
             .list();
     for (Unused content : found) {
       byte[] id = HexFormat.of().parseHex(content.id());
@@ -428,7 +426,8 @@ public final class LargeContents {
               .reads()
               .sql("SELECT checksum, part FROM content_parts WHERE content = ? AND place = ?")
               .params(key, place)
-              .query((row, _) -> new Part(row.getLong(1), Bytes.wrap(row.getBytes(2))))
+              .query(
+                  (row, _) -> new Part(row.getLong("checksum"), Bytes.wrap(row.getBytes("part"))))
               .optional();
       if (part.isEmpty() && !owner.exists(key, "kept_until >= 0")) {
         throw new IOException("the content was deleted while it was read");

@@ -79,7 +79,11 @@ final class Migrations {
           sql.query(
               "SELECT version, oldest, checksum, applied_by FROM " + HISTORY + " WHERE module = ?",
               (row, _) ->
-                  new Applied(row.getInt(1), row.getInt(2), row.getString(3), row.getString(4)),
+                  new Applied(
+                      row.getInt("version"),
+                      row.getInt("oldest"),
+                      row.getString("checksum"),
+                      row.getString("applied_by")),
               module);
       history.forEach(applied -> check(applied, scripts));
       history.forEach(applied -> scripts.remove(applied.version()));

@@ -167,22 +167,28 @@ final class Postgres {
    */
   static boolean examine(DataSource source, String name, String schema) {
     String question =
-        "SELECT pg_backend_pid(), current_setting('server_encoding'), current_user, (SELECT has_schema_privilege(oid, 'USAGE') FROM pg_namespace WHERE nspname = '%s') IS FALSE"
+        """
+        SELECT pg_backend_pid() AS backend_pid, current_user AS user_name,
+          current_setting('server_encoding') AS server_encoding,
+          (SELECT has_schema_privilege(oid, 'USAGE') FROM pg_namespace WHERE nspname = '%s')
+            IS FALSE AS is_denied
+        """
             .formatted(schema);
     try (Connection connection = source.getConnection();
         Statement query = connection.createStatement();
         ResultSet row = query.executeQuery(question)) {
       row.next();
-      if (!row.getString(2).equals("UTF8")) {
+      if (!row.getString("server_encoding").equals("UTF8")) {
         throw new StoreException(
             "The store %s has the encoding %s, which cannot hold every text. Use a database that was created with ENCODING 'UTF8'."
-                .formatted(name, row.getString(2)));
+                .formatted(name, row.getString("server_encoding")));
       }
-      if (row.getBoolean(4)) {
+      if (row.getBoolean("is_denied")) {
         throw new SQLException(
-            "permission denied to %s for schema %s".formatted(row.getString(3), schema), "42501");
+            "permission denied to %s for schema %s".formatted(row.getString("user_name"), schema),
+            "42501");
       }
-      return row.getInt(1) != connection.unwrap(PGConnection.class).getBackendPID();
+      return row.getInt("backend_pid") != connection.unwrap(PGConnection.class).getBackendPID();
     } catch (SQLException failed) {
       throw cannotOpen(name, failed);
     }

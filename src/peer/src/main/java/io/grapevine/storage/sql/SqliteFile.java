@@ -172,8 +172,8 @@ public final class SqliteFile {
   /** Warns if a file that is no longer the store still has work. It is only read. */
   public static void warnIfLeftBehind(Path file) {
     String count =
-        "SELECT count(*), (SELECT count(*) FROM schedules) FROM jobs WHERE outcome IS NULL AND"
-            + " parent IS NULL";
+        "SELECT count(*) AS job_count, (SELECT count(*) FROM schedules) AS schedule_count"
+            + " FROM jobs WHERE outcome IS NULL AND parent IS NULL";
     SQLiteConfig config = new SQLiteConfig();
     config.setReadOnly(true);
     try {
@@ -181,14 +181,14 @@ public final class SqliteFile {
       try (Connection connection = source(file, config).getConnection();
           Statement statement = connection.createStatement();
           ResultSet row = statement.executeQuery(count)) {
-        if (row.next() && row.getLong(1) + row.getLong(2) > 0) {
+        if (row.next() && row.getLong("job_count") + row.getLong("schedule_count") > 0) {
           LOG.warn(
               "The SQLite file {} still has work that does not run on PostgreSQL (unfinished jobs:"
                   + " {}, schedules: {}). Start a peer on that file to finish it, or submit it"
                   + " again and delete the file.",
               file,
-              row.getLong(1),
-              row.getLong(2));
+              row.getLong("job_count"),
+              row.getLong("schedule_count"));
         }
       }
     } catch (SQLException | StoreException unreadable) {

@@ -141,7 +141,8 @@ SELECT ends_at, piece FROM job_logs WHERE job = ? AND attempt = ? AND ends_at > 
 WITH next AS MATERIALIZED (
   SELECT id, due_at, expires_at, cancellation, version, history FROM jobs
   WHERE waits_for = 'WORKER' AND lane = ? AND (due_at, id) >= (?, ?) AND ${readable} ORDER BY due_at, id LIMIT ? ${skipLocked})
-SELECT payload_type, payload_digest, payload, payload_large, (SELECT size FROM large_contents WHERE large_contents.id = payload_large),
+SELECT payload_type, payload_digest, payload, payload_large,
+  (SELECT size FROM large_contents WHERE large_contents.id = payload_large) AS payload_large_size,
   id, due_at, expires_at, cancellation, version, submission || history AS history
 FROM next CROSS JOIN submissions WHERE job ${equals next.id} ORDER BY due_at, id
 
@@ -180,7 +181,8 @@ SELECT job FROM ${idTable} WHERE (SELECT finished_at IS NULL FROM jobs WHERE id 
 
 -- name: load_jobs
 -- What a requester needs to run a job.
-SELECT payload_type, payload_digest, payload, payload_large, (SELECT size FROM large_contents WHERE large_contents.id = payload_large),
+SELECT payload_type, payload_digest, payload, payload_large,
+  (SELECT size FROM large_contents WHERE large_contents.id = payload_large) AS payload_large_size,
   id, expires_at, cancellation, version, submission || history AS history
 FROM jobs CROSS JOIN submissions WHERE id ${anyOf} AND job ${equals jobs.id}
 
@@ -194,18 +196,19 @@ SELECT awaited FROM jobs WHERE awaited = 1 AND outcome IS NOT NULL ORDER BY awai
 
 -- name: look
 SELECT
-  (SELECT wake_at FROM jobs WHERE waits_for = 'TIME' ORDER BY wake_at LIMIT 1),
-  (SELECT wake_at FROM jobs WHERE waits_for = 'WORKER' AND ${readable} ORDER BY wake_at LIMIT 1),
-  (${has_ends}),
-  EXISTS (SELECT 1 FROM job_predecessors),
-  (SELECT 1 FROM jobs WHERE cancellation IS NOT NULL AND outcome IS NULL ORDER BY coalesce(owner, ''), submitted_at LIMIT 1) IS NOT NULL,
-  EXISTS (SELECT 1 FROM job_arrivals WHERE coalesce((SELECT ${readable} FROM jobs WHERE id = job), TRUE))
+  (SELECT wake_at FROM jobs WHERE waits_for = 'TIME' ORDER BY wake_at LIMIT 1) AS next_due_at,
+  (SELECT wake_at FROM jobs WHERE waits_for = 'WORKER' AND ${readable} ORDER BY wake_at LIMIT 1) AS next_expiry,
+  (${has_ends}) AS has_ends,
+  EXISTS (SELECT 1 FROM job_predecessors) AS has_successors,
+  (SELECT 1 FROM jobs WHERE cancellation IS NOT NULL AND outcome IS NULL ORDER BY coalesce(owner, ''), submitted_at LIMIT 1)
+    IS NOT NULL AS has_cancellations,
+  EXISTS (SELECT 1 FROM job_arrivals WHERE coalesce((SELECT ${readable} FROM jobs WHERE id = job), TRUE)) AS has_arrivals
 
 -- name: next_lane
 -- The first job and the length of the next lane. Repeating it walks the lanes without reading their jobs.
-SELECT lane, id, content_size, version, coalesce((SELECT submission FROM submissions WHERE job = head.id), ''),
+SELECT lane, id, content_size, version, coalesce((SELECT submission FROM submissions WHERE job = head.id), '') AS submission,
   (SELECT count(*) FROM (
-    SELECT 1 FROM jobs WHERE waits_for = 'WORKER' AND lane = head.lane AND due_at >= head.due_at ORDER BY due_at LIMIT ?) counted),
+    SELECT 1 FROM jobs WHERE waits_for = 'WORKER' AND lane = head.lane AND due_at >= head.due_at ORDER BY due_at LIMIT ?) counted) AS job_count,
   due_at
 FROM jobs head WHERE waits_for = 'WORKER' AND lane > ? AND ${readable} ORDER BY lane, due_at, id LIMIT 1
 
@@ -231,8 +234,8 @@ ORDER BY submitted_at LIMIT ?
 WITH next AS MATERIALIZED (
   SELECT job FROM job_arrivals WHERE coalesce((SELECT ${readable} FROM jobs WHERE id = job), TRUE) ORDER BY tried_at, job LIMIT ?)
 DELETE FROM job_arrivals WHERE job ${in SELECT job FROM next}
-RETURNING job, key_name, fingerprint, (SELECT version FROM jobs WHERE id = job),
-  (SELECT submission FROM submissions WHERE submissions.job = job_arrivals.job), tried_at
+RETURNING job, key_name, fingerprint, (SELECT version FROM jobs WHERE id = job) AS version,
+  (SELECT submission FROM submissions WHERE submissions.job = job_arrivals.job) AS submission, tried_at
 
 -- name: pass_arrivals
 UPDATE jobs SET waits_for = 'TIME' WHERE id ${anyOf} AND coalesce(waits_for, '') = 'PREDECESSOR'
@@ -243,22 +246,22 @@ UPDATE jobs SET awaited = NULL WHERE id ${in SELECT id FROM ended}
 RETURNING id, outcome, concurrency_key, result_type
 
 -- name: next_successors
--- The last column is null for a job that another transaction has locked.
+-- The column "available" is null for a job that another transaction has locked.
 ${forEach id bytea, most integer}
-SELECT predecessor, job, (SELECT 1 FROM jobs WHERE id = job ${skipLocked}) FROM job_predecessors
+SELECT predecessor, job, (SELECT 1 FROM jobs WHERE id = job ${skipLocked}) AS available FROM job_predecessors
 WHERE predecessor = given.id ORDER BY job LIMIT given.most
 
 -- name: unlink_successors
 -- With coalesce, the planner finds the rows by their jobs, and not among all successors.
 DELETE FROM job_predecessors WHERE coalesce(predecessor, job) ${anyOf} AND job ${anyOf}
-RETURNING predecessor, job, vital, (SELECT payload_from FROM jobs WHERE id = job) = predecessor
+RETURNING predecessor, job, vital, (SELECT payload_from FROM jobs WHERE id = job) = predecessor AS needs_result
 
 -- name: resize_chained
 UPDATE jobs SET content_size = (
   SELECT coalesce((SELECT size FROM large_contents WHERE large_contents.id = source.result_large), length(result))
   FROM jobs source WHERE source.id = jobs.payload_from)
 WHERE id ${anyOf} AND coalesce(waits_for, '') = 'PREDECESSOR'
-RETURNING id, content_size, version, coalesce((SELECT submission FROM submissions WHERE job = id), '')
+RETURNING id, content_size, version, coalesce((SELECT submission FROM submissions WHERE job = id), '') AS submission
 
 -- name: set_lane
 UPDATE jobs SET lane = given.lane FROM ${rows lane bigint, id bytea} WHERE jobs.id ${equals given.id}
@@ -287,7 +290,7 @@ WHERE jobs.id ${equals given.id} AND coalesce(outcome, cancellation) IS NULL
 UPDATE jobs SET wake_at = ?, due_at = ? WHERE id = ? AND coalesce(waits_for, '') IN ('PREDECESSOR', 'TIME') AND wake_at > ?
 
 -- name: due_jobs
-SELECT id, CASE WHEN holds_key = 0 THEN concurrency_key END FROM jobs
+SELECT id, CASE WHEN holds_key = 0 THEN concurrency_key END AS wanted_key FROM jobs
 WHERE waits_for = 'TIME' AND wake_at <= ? ORDER BY wake_at LIMIT ? ${skipLocked}
 
 -- name: await_key
@@ -300,14 +303,14 @@ UPDATE jobs SET waits_for = coalesce((SELECT 'CHILDREN' FROM fan_outs WHERE job 
   status = CASE WHEN status = 'SCHEDULED' THEN 'QUEUED' ELSE status END,
   ready_at = ${greatest}(due_at, wake_at), expires_at = coalesce(expires_at, ? + timeout), wake_at = coalesce(expires_at, ? + timeout)
 WHERE id ${anyOf} AND coalesce(waits_for, '') IN ('TIME', 'KEY')
-RETURNING id, lane, waits_for = 'CHILDREN'
+RETURNING id, lane, waits_for = 'CHILDREN' AS is_parent
 
 -- name: next_of_keys
 -- The first jobs that wait for a key, each with its limit and the number of the key's holders. Due jobs that are still in
 -- TIME, and the first arrival, are among them, so that a later job cannot overtake those. An arrival has the limit 0.
 ${forEach name text, due bigint, most integer}
-SELECT id, concurrency_key, CASE WHEN waits_for IN ('TIME', 'KEY') THEN concurrency_limit ELSE 0 END,
-  (SELECT count(*) FROM jobs WHERE concurrency_key = given.name AND holds_key = 1 AND outcome IS NULL)
+SELECT id, concurrency_key, CASE WHEN waits_for IN ('TIME', 'KEY') THEN concurrency_limit ELSE 0 END AS max_holders,
+  (SELECT count(*) FROM jobs WHERE concurrency_key = given.name AND holds_key = 1 AND outcome IS NULL) AS holders
 FROM jobs WHERE id ${in
   SELECT id FROM (
     SELECT id FROM jobs WHERE concurrency_key = given.name AND holds_key = 0 AND outcome IS NULL AND coalesce(waits_for, '') = 'KEY'
@@ -331,8 +334,9 @@ SELECT id FROM jobs wanted WHERE id ${anyOf} AND (SELECT 1 FROM jobs WHERE id = 
 -- One statement has one snapshot, so a job that is claimed meanwhile is in exactly one of the two parts.
 -- The first counts the waiting jobs from the index alone, and reads one job of each lane for the client and the type.
 -- The second counts the claimed jobs.
-SELECT client, type, CASE WHEN sums.waits_for = 'WORKER' THEN 'DUE' WHEN sums.waits_for = 'CHILDREN' THEN 'RUNNING' ELSE 'SCHEDULED' END,
-  sum(sums.job_count), sum(sums.bytes), min(sums.oldest)
+SELECT client, type,
+  CASE WHEN sums.waits_for = 'WORKER' THEN 'DUE' WHEN sums.waits_for = 'CHILDREN' THEN 'RUNNING' ELSE 'SCHEDULED' END AS state,
+  sum(sums.job_count) AS job_count, sum(sums.bytes) AS bytes, min(sums.oldest) AS oldest
 FROM (
   SELECT waits_for, lane, count(*) AS job_count, sum(content_size) AS bytes, min(coalesce(ready_at, due_at)) AS oldest
   FROM jobs WHERE waits_for IS NOT NULL GROUP BY waits_for, lane) sums
@@ -345,15 +349,15 @@ SELECT client, type, CASE WHEN status IN ('QUEUED', 'SOLICITING') THEN 'DUE' ELS
 FROM jobs WHERE owner > '' AND outcome IS NULL GROUP BY 1, 2, 3
 
 -- name: count_dead
-SELECT type, count(*) FROM jobs
+SELECT type, count(*) AS job_count FROM jobs
 WHERE outcome <> 'SUCCEEDED' AND outcome <> 'CANCELLED' AND batch IS NULL AND parent IS NULL AND retried_by IS NULL GROUP BY type
 
 -- name: count_recent_ends
-SELECT type, (finished_at - ?) / ?, outcome = 'SUCCEEDED', count(*) FROM jobs
+SELECT type, (finished_at - ?) / ? AS period_index, outcome = 'SUCCEEDED' AS succeeded, count(*) AS job_count FROM jobs
 WHERE outcome IS NOT NULL AND outcome <> 'CANCELLED' AND finished_at >= ? GROUP BY 1, 2, 3
 
 -- name: count_keys
-SELECT client, count(*) FROM job_keys GROUP BY client
+SELECT client, count(*) AS key_count FROM job_keys GROUP BY client
 
 -- Deleting -------------------------------------------------------------------------------------------------------------
 

@@ -41,10 +41,10 @@ UPDATE queues SET reward = ? WHERE type = ?
 UPDATE queues SET attempt_timeout = ?, max_attempts = ?, backoff_initial = ?, backoff_max = ? WHERE type = ?
 
 -- name: rewards_by_worker
-SELECT worker, sum(reward) FROM rewards GROUP BY worker
+SELECT worker AS peer, sum(reward) AS total FROM rewards GROUP BY worker
 
 -- name: rewards_by_requester
-SELECT requester, sum(reward) FROM rewards GROUP BY requester
+SELECT requester AS peer, sum(reward) AS total FROM rewards GROUP BY requester
 
 -- name: set_rate
 UPDATE queues SET rate_jobs = ?, rate_per = ? WHERE type = ?

@@ -26,7 +26,8 @@ ${select} AND paused = 0 AND (next_run_at <= ? OR planned_at > ?) ORDER BY next_
 SELECT count(*) FROM schedules WHERE ? IN ('', client)
 
 -- name: outlook
-SELECT min(next_run_at), count(CASE WHEN skipped_in_row > 1 THEN 1 END) FROM schedules WHERE paused = 0 AND ${readable}
+SELECT min(next_run_at) AS next_run_at, count(CASE WHEN skipped_in_row > 1 THEN 1 END) AS skipping
+FROM schedules WHERE paused = 0 AND ${readable}
 
 -- name: put
 INSERT INTO schedules AS kept (name, client, origin, paused, version, cron, zone, template, payload, next_run_at, planned_at)

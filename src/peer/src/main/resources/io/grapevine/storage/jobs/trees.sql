@@ -20,7 +20,7 @@ UNION ALL SELECT id FROM (
     AND (SELECT stopping = 0 AND ${is_mine} FROM fan_outs WHERE job = id) ORDER BY submitted_at LIMIT 100) cancelled
 
 -- name: load_parent
-SELECT root, depth, fan_outs.version, state, id IS NULL, waits_for = 'CHILDREN', cancellation, expires_at
+SELECT root, depth, fan_outs.version AS version, state, id IS NULL AS is_deleted, waits_for = 'CHILDREN' AS is_waiting, cancellation, expires_at
 FROM fan_outs LEFT JOIN jobs ON id = job WHERE job = ?
 
 -- name: save_parent
@@ -60,8 +60,9 @@ WHERE children.parent ${equals given.parent} AND children.place ${equals given.p
 
 -- name: select_ended
 -- Only a small result comes with its row, so that a page of them fits into memory.
-SELECT result_type, result_digest, CASE WHEN length(result) <= 4096 THEN result END, result_large,
-  (SELECT size FROM large_contents WHERE large_contents.id = result_large), job, place, ended, outcome = 'SUCCEEDED'
+SELECT result_type, result_digest, CASE WHEN length(result) <= 4096 THEN result END AS result, result_large,
+  (SELECT size FROM large_contents WHERE large_contents.id = result_large) AS result_large_size,
+  job, place, ended, outcome = 'SUCCEEDED' AS succeeded
 FROM children LEFT JOIN jobs ON id ${equals children.job} WHERE children.parent = ?
 
 -- name: ended_by_sequence
@@ -80,12 +81,14 @@ FROM (SELECT parent, place FROM children WHERE parent = ? AND ended = 0 ORDER BY
 
 -- name: count_children
 -- Only claimed jobs can be running, and those are few.
-SELECT state, (SELECT count(*) FROM jobs WHERE outcome IS NULL AND owner > '' AND parent = job AND status IN ('DIALING', 'RUNNING'))
+SELECT state,
+  (SELECT count(*) FROM jobs WHERE outcome IS NULL AND owner > '' AND parent = job AND status IN ('DIALING', 'RUNNING')) AS running
 FROM fan_outs WHERE job = ?
 
 -- name: next_to_delete
 -- A child that a retry has adopted belongs to that retry.
-SELECT job, (SELECT jobs.parent FROM jobs WHERE id = job) = children.parent FROM children WHERE parent = ? ORDER BY place LIMIT ?
+SELECT job, (SELECT jobs.parent FROM jobs WHERE id = job) = children.parent AS is_own
+FROM children WHERE parent = ? ORDER BY place LIMIT ?
 
 -- name: delete_children
 DELETE FROM children WHERE parent = ? AND job ${anyOf}

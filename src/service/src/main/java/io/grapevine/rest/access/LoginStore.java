@@ -90,10 +90,12 @@ public final class LoginStore {
                     (row, _) ->
                         new Token(
                             id,
-                            new Digest(row.getString(1)),
-                            row.getString(2),
-                            row.getString(3) == null ? null : new Digest(row.getString(3)),
-                            Instant.EPOCH.plusNanos(row.getLong(4))))
+                            new Digest(row.getString("seal")),
+                            row.getString("client"),
+                            row.getString("login") == null
+                                ? null
+                                : new Digest(row.getString("login")),
+                            Columns.instant(row, "expires_at")))
                 .optional());
   }
 
