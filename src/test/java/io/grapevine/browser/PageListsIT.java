@@ -100,7 +100,7 @@ class PageListsIT extends PageFixture {
     await().atMost(PATIENCE).until(() -> !browser.address().endsWith(batch));
     browser.see("4 items: 2 succeeded, 2 failed");
     browser.see("show=vine");
-    JobQuery latest = JobQuery.of(new JobQuery.Scope.Batches(), null, 1);
+    JobQuery latest = JobQuery.builder(1).scope(new JobQuery.Scope.Batches()).build();
     assertThat(peer("attic-nas").getBean(Peer.class).coordination().store().list(latest).jobs())
         .map(retried -> retried.spec().options())
         .allMatch(options -> Duration.ofSeconds(77).equals(options.attemptTimeout()))

@@ -12,7 +12,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -79,23 +78,11 @@ public record Retries(JobReader store) {
       do {
         JobPage page =
             store.list(
-                new JobQuery(
-                    Set.of(JobStatus.CANCELLED),
-                    null,
-                    null,
-                    Map.of(),
-                    null,
-                    null,
-                    null,
-                    null,
-                    PAGE,
-                    new JobQuery.Scope.OldestFirst(after),
-                    Caller.ADMINISTRATOR,
-                    null,
-                    null,
-                    null,
-                    null,
-                    predecessor));
+                JobQuery.builder(PAGE)
+                    .scope(new JobQuery.Scope.OldestFirst(after))
+                    .statuses(Set.of(JobStatus.CANCELLED))
+                    .predecessor(predecessor)
+                    .build());
         for (Job successor : page.jobs()) {
           if (!retried.contains(successor.id()) && retrySuccessor(successor, submit)) {
             retried.add(successor.id());

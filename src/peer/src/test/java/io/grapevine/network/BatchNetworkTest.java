@@ -155,7 +155,7 @@ class BatchNetworkTest {
   }
 
   private static JobQuery all() {
-    return JobQuery.of(new JobQuery.Scope.Jobs(), null, 10);
+    return JobQuery.builder(10).build();
   }
 
   private static Set<PeerId> workersOf(TestPeer peer, JobId batch) {

@@ -5,7 +5,6 @@ import io.grapevine.client.JobInfo;
 import io.grapevine.client.JobRejectedException;
 import io.grapevine.client.JobSelection;
 import io.grapevine.client.JobStatus;
-import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.job.Job;
@@ -120,23 +119,15 @@ final class PeerJobSelection implements JobSelection {
     UnaryOperator<JobPage> next =
         last ->
             client.list(
-                new JobQuery(
-                    wanted,
-                    isRetried,
-                    type,
-                    labels,
-                    null,
-                    null,
-                    null,
-                    last.next(),
-                    PAGE,
-                    new JobQuery.Scope.Jobs(),
-                    Caller.ADMINISTRATOR,
-                    submitter,
-                    key,
-                    null,
-                    null,
-                    null));
+                JobQuery.builder(PAGE)
+                    .statuses(wanted)
+                    .isRetried(isRetried)
+                    .type(type)
+                    .labels(labels)
+                    .before(last.next())
+                    .submitter(submitter)
+                    .concurrencyKey(key)
+                    .build());
     Optional<JobPage> first =
         Optional.of(new JobPage(List.of(), null)).filter(_ -> !wanted.isEmpty()).map(next);
     return Stream.iterate(

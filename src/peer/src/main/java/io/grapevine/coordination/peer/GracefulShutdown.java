@@ -147,7 +147,7 @@ final class GracefulShutdown {
     JobStore store = components.store();
     try {
       Set<JobId> waiting =
-          store.list(JobQuery.of(new JobQuery.Scope.Jobs(), null, MAX_CANCELLED)).jobs().stream()
+          store.list(JobQuery.builder(MAX_CANCELLED).build()).jobs().stream()
               .filter(job -> job.status() != JobStatus.SCHEDULED && !job.status().isFinal())
               .map(Job::id)
               .filter(id -> !store.isClaimed(id))

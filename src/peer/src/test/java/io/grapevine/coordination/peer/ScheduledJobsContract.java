@@ -10,7 +10,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.grapevine.coordination.BulkSubmission;
-import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.Cron;
 import io.grapevine.coordination.JobQuery;
@@ -913,24 +912,7 @@ abstract class ScheduledJobsContract {
     JobId other = requester.submit(key("other", 1));
     requester.submit(request("bob", key("k", 1)));
     requester.dial(jobs.getFirst(), 1);
-    var query =
-        new JobQuery(
-            Set.of(),
-            null,
-            null,
-            Map.of(),
-            null,
-            null,
-            null,
-            null,
-            10,
-            new JobQuery.Scope.Jobs(),
-            Caller.ADMINISTRATOR,
-            "ada",
-            "k",
-            null,
-            null,
-            null);
+    var query = JobQuery.builder(10).submitter("ada").concurrencyKey("k").build();
     List<Job> found = requester.store.list(query).jobs();
     assertThat(found).map(Job::id).containsExactlyInAnyOrderElementsOf(jobs);
 

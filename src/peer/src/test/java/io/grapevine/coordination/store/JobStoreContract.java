@@ -213,24 +213,7 @@ public abstract class JobStoreContract {
   }
 
   protected static JobQuery ofClient(String name) {
-    JobQuery.Scope jobs = new JobQuery.Scope.Jobs();
-    return new JobQuery(
-        Set.of(),
-        null,
-        null,
-        Map.of(),
-        null,
-        null,
-        null,
-        null,
-        2,
-        jobs,
-        Caller.local(name),
-        null,
-        null,
-        null,
-        null,
-        null);
+    return JobQuery.builder(2).caller(Caller.local(name)).build();
   }
 
   @Test
@@ -265,27 +248,15 @@ public abstract class JobStoreContract {
 
   static JobQuery query(
       Map<String, String> labels, @Nullable JobStatus status, @Nullable JobId before, int limit) {
-    return new JobQuery(
-        status == null ? Set.of() : Set.of(status),
-        null,
-        null,
-        labels,
-        null,
-        null,
-        null,
-        before,
-        limit,
-        new JobQuery.Scope.Jobs(),
-        Caller.ADMINISTRATOR,
-        null,
-        null,
-        null,
-        null,
-        null);
+    return JobQuery.builder(limit)
+        .statuses(status == null ? Set.of() : Set.of(status))
+        .labels(labels)
+        .before(before)
+        .build();
   }
 
   private static JobQuery inScope(JobQuery.Scope scope) {
-    return JobQuery.of(scope, null, 10);
+    return JobQuery.builder(10).scope(scope).build();
   }
 
   private static List<JobId> ids(JobPage page) {

@@ -6,7 +6,6 @@ import static io.grapevine.testing.JobSamples.job;
 import static io.grapevine.testing.JobSamples.peer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.store.Success;
 import io.grapevine.job.AttemptEnd;
@@ -130,7 +129,7 @@ public final class StoredJobs {
   }
 
   static JobQuery query(JobQuery.Scope scope) {
-    return JobQuery.of(scope, null, 100);
+    return JobQuery.builder(100).scope(scope).build();
   }
 
   /** What follows the submission of a job that the worker of the same number does. */
@@ -195,22 +194,13 @@ public final class StoredJobs {
       @Nullable Integer after,
       @Nullable Integer before,
       Map<String, String> labels) {
-    return new JobQuery(
-        status == null ? Set.of() : Set.of(status),
-        null,
-        type == null ? null : new WorkType(type),
-        labels,
-        worker == null ? null : peer(worker),
-        after == null ? null : START.plusNanos(after),
-        before == null ? null : START.plusNanos(before),
-        null,
-        100,
-        new JobQuery.Scope.Jobs(),
-        Caller.ADMINISTRATOR,
-        null,
-        null,
-        null,
-        null,
-        null);
+    return JobQuery.builder(100)
+        .statuses(status == null ? Set.of() : Set.of(status))
+        .type(type == null ? null : new WorkType(type))
+        .labels(labels)
+        .worker(worker == null ? null : peer(worker))
+        .submittedAfter(after == null ? null : START.plusNanos(after))
+        .submittedBefore(before == null ? null : START.plusNanos(before))
+        .build();
   }
 }

@@ -20,8 +20,6 @@ import io.grapevine.rest.problem.ProblemException;
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
 import java.io.IOException;
-import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.http.HttpStatus;
@@ -123,23 +121,12 @@ final class BatchController {
       @RequestParam @Nullable JobId cursor,
       Caller caller) {
     JobQuery query =
-        new JobQuery(
-            Set.of(),
-            null,
-            type,
-            Map.of(),
-            null,
-            null,
-            null,
-            cursor,
-            limit,
-            new JobQuery.Scope.Batches(),
-            caller,
-            null,
-            null,
-            null,
-            null,
-            null);
+        JobQuery.builder(limit)
+            .scope(new JobQuery.Scope.Batches())
+            .type(type)
+            .before(cursor)
+            .caller(caller)
+            .build();
     return pages.read(query, _ -> true, views::batch);
   }
 

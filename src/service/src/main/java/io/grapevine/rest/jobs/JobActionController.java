@@ -200,7 +200,7 @@ final class JobActionController {
   }
 
   private RetryCursor firstCursor() {
-    List<Job> newest = store.list(JobQuery.of(new Scope.Jobs(), null, 1)).jobs();
+    List<Job> newest = store.list(JobQuery.builder(1).build()).jobs();
     return new RetryCursor(
         null,
         newest.isEmpty() ? service.now().toEpochMilli() : newest.getFirst().id().epochMillis());

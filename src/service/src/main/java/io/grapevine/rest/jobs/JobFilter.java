@@ -43,23 +43,24 @@ record JobFilter(
       @Nullable JobId cursor,
       int limit,
       JobQuery.Scope scope) {
-    return new JobQuery(
-        statuses(parameters.getOrDefault("status", List.of())),
-        retried,
-        type,
-        Parameters.labels(parameters.getOrDefault("label", List.of()).toArray(String[]::new)),
-        Parameters.peer("worker", worker, names),
-        since,
-        before,
-        cursor,
-        limit,
-        scope,
-        caller,
-        text(parameters, "submitter"),
-        text(parameters, "concurrencyKey"),
-        retrying,
-        text(parameters, "error"),
-        after);
+    return JobQuery.builder(limit)
+        .scope(scope)
+        .statuses(statuses(parameters.getOrDefault("status", List.of())))
+        .isRetried(retried)
+        .type(type)
+        .labels(
+            Parameters.labels(parameters.getOrDefault("label", List.of()).toArray(String[]::new)))
+        .worker(Parameters.peer("worker", worker, names))
+        .submittedAfter(since)
+        .submittedBefore(before)
+        .before(cursor)
+        .caller(caller)
+        .submitter(text(parameters, "submitter"))
+        .concurrencyKey(text(parameters, "concurrencyKey"))
+        .isRetrying(retrying)
+        .error(text(parameters, "error"))
+        .predecessor(after)
+        .build();
   }
 
   private static @Nullable String text(MultiValueMap<String, String> parameters, String name) {
