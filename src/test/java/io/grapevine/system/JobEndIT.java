@@ -119,9 +119,9 @@ class JobEndIT {
 
   @Test
   void callbackIsRefusedForAPrivateAddress() throws Exception {
-    String job = "{\"type\":\"echo\",\"payload\":1,\"callback\":\"%s\"}";
+    String job = "{\"type\":\"echo\",\"payload\":1,\"callback\":\"http://10.0.0.1/\"}";
 
-    assertThat(post("first", "jobs", job.formatted("http://10.0.0.1/")).body())
+    assertThat(post("first", "jobs", job).body())
         .contains("400", "/callback", "grapevine.callbacks.allowed-networks")
         .doesNotContain("..");
   }

@@ -1,6 +1,6 @@
 package io.grapevine.cli;
 
-import io.grapevine.coordination.Pause;
+import io.grapevine.coordination.MachinePause;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -67,7 +67,7 @@ final class PauseCommand implements Callable<Integer> {
       for (String part : time.split("(?<=[smhd])(?=[0-9])", -1)) {
         length = length.plus(Duration.parse((part.endsWith("d") ? "P" : "PT") + part));
       }
-      if (length.isZero() || length.toSeconds() > Pause.MAX_SECONDS) {
+      if (length.isZero() || length.toSeconds() > MachinePause.MAX_SECONDS) {
         throw new TypeConversionException("A pause lasts from 1s to 7d.");
       }
       return length;

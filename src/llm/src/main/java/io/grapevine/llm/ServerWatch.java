@@ -18,13 +18,13 @@ import org.slf4j.LoggerFactory;
  */
 final class ServerWatch {
   /** Between two looks. */
-  static final Duration PAUSE = Duration.ofSeconds(5);
+  static final Duration INTERVAL = Duration.ofSeconds(5);
 
   /** Between two looks at a server that may be starting again, for which requests wait. */
-  static final Duration STARTING_PAUSE = Duration.ofSeconds(1);
+  static final Duration STARTING_INTERVAL = Duration.ofSeconds(1);
 
   /** Between two looks at a program that is no model server; it may log each of them. */
-  static final Duration OTHER_PAUSE = Duration.ofMinutes(1);
+  static final Duration OTHER_INTERVAL = Duration.ofMinutes(1);
 
   /** A server may be busy, so it hangs only after some looks in a row without an answer. */
   static final int MAX_SILENCES = 3;
@@ -81,10 +81,10 @@ final class ServerWatch {
 
   private void look(@Nullable ServerState before) {
     ServerState found = null;
-    Duration pause = PAUSE;
+    Duration interval = INTERVAL;
     try {
       found = probe.look(before);
-      pause = found == null && !wasThere ? OTHER_PAUSE : PAUSE;
+      interval = found == null && !wasThere ? OTHER_INTERVAL : INTERVAL;
       silences.set(0);
     } catch (ExchangeTimeoutException | SocketTimeoutException silent) {
       if (silences.incrementAndGet() >= MAX_SILENCES) {
@@ -92,17 +92,17 @@ final class ServerWatch {
       }
     } catch (IOException fault) {
       // A server that has closed its port may still finish its requests.
-      pause = wasThere ? STARTING_PAUSE : PAUSE;
+      interval = wasThere ? STARTING_INTERVAL : INTERVAL;
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
     } finally {
-      looked(found, pause);
+      looked(found, interval);
     }
   }
 
-  private synchronized void looked(@Nullable ServerState next, Duration pause) {
+  private synchronized void looked(@Nullable ServerState next, Duration interval) {
     isLooking = false;
-    nextLook = nanoTime.getAsLong() + pause.toNanos();
+    nextLook = nanoTime.getAsLong() + interval.toNanos();
     if (next != null && state == null) {
       LOG.info("Found a model server at {} with {}", server, next.models().keySet());
     } else if (next == null && state != null) {

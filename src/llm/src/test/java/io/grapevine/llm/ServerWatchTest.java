@@ -57,12 +57,12 @@ class ServerWatchTest {
   @Test
   void serverIsFollowedEveryFewSeconds() {
     assertThat(looksAfter(Duration.ZERO)).isTrue();
-    assertThat(looksAfter(ServerWatch.PAUSE.minusMillis(1))).isFalse();
+    assertThat(looksAfter(ServerWatch.INTERVAL.minusMillis(1))).isFalse();
     there = null;
     assertThat(looksAfter(Duration.ofMillis(1))).isTrue();
     assertThat(watch.state()).isEmpty();
     there = FOUND;
-    assertThat(looksAfter(ServerWatch.PAUSE)).isTrue();
+    assertThat(looksAfter(ServerWatch.INTERVAL)).isTrue();
     assertThat(watch.state()).contains(FOUND);
   }
 
@@ -70,7 +70,7 @@ class ServerWatchTest {
   void otherProgramIsRarelyAsked() {
     there = null;
     assertThat(looksAfter(Duration.ZERO)).isTrue();
-    assertThat(looksAfter(ServerWatch.OTHER_PAUSE.minusMillis(1))).isFalse();
+    assertThat(looksAfter(ServerWatch.OTHER_INTERVAL.minusMillis(1))).isFalse();
     assertThat(looksAfter(Duration.ofMillis(1))).isTrue();
   }
 
@@ -79,11 +79,11 @@ class ServerWatchTest {
     looksAfter(Duration.ZERO);
     fault = new SocketTimeoutException("late");
     for (int failure = 1; failure < ServerWatch.MAX_SILENCES; failure++) {
-      assertThat(looksAfter(ServerWatch.PAUSE)).isTrue();
+      assertThat(looksAfter(ServerWatch.INTERVAL)).isTrue();
       assertThat(watch.state()).isEmpty();
     }
     assertThat(aborts).isZero();
-    looksAfter(ServerWatch.PAUSE);
+    looksAfter(ServerWatch.INTERVAL);
     assertThat(watch.state()).isEmpty();
     assertThat(aborts).isOne();
   }
@@ -92,14 +92,14 @@ class ServerWatchTest {
   void serverThatRestartsIsAskedOftenAndKeepsItsRequests() {
     looksAfter(Duration.ZERO);
     fault = new ConnectException("refused");
-    looksAfter(ServerWatch.PAUSE);
+    looksAfter(ServerWatch.INTERVAL);
     for (int look = 0; look < 100; look++) {
-      assertThat(looksAfter(ServerWatch.STARTING_PAUSE)).isTrue();
+      assertThat(looksAfter(ServerWatch.STARTING_INTERVAL)).isTrue();
       assertThat(watch.state()).isEmpty();
     }
 
     fault = null;
-    looksAfter(ServerWatch.STARTING_PAUSE);
+    looksAfter(ServerWatch.STARTING_INTERVAL);
     assertThat(watch.state()).contains(FOUND);
     assertThat(aborts).isZero();
   }

@@ -80,11 +80,11 @@ public final class ChildList {
       @Nullable String attemptTimeout,
       @Nullable String delay,
       @Nullable Integer maxAttempts,
-      @Nullable Pauses backoff,
+      @Nullable Backoff backoff,
       @Nullable Delivery delivery,
       @Nullable Needs requirements) {}
 
-  private record Pauses(String initial, @Nullable String max) {}
+  private record Backoff(String initial, @Nullable String max) {}
 
   private record Needs(@Nullable List<Need> hard, @Nullable List<Need> soft) {}
 
@@ -240,7 +240,7 @@ public final class ChildList {
    */
   public static void write(Child child, OutputStream list) throws IOException {
     JobOptions options = child.options();
-    BackoffPolicy pauses = options.backoff();
+    BackoffPolicy backoff = options.backoff();
     Requirements needs = options.requirements();
     list.write(
         JSON.writeValueAsBytes(
@@ -255,9 +255,9 @@ public final class ChildList {
                 Objects.toString(options.attemptTimeout(), null),
                 Objects.toString(options.delay(), null),
                 options.maxAttempts(),
-                pauses == null
+                backoff == null
                     ? null
-                    : new Pauses(pauses.initial().toString(), pauses.max().toString()),
+                    : new Backoff(backoff.initial().toString(), backoff.max().toString()),
                 options.delivery(),
                 needs.isEmpty() ? null : new Needs(needs(needs.hard()), needs(needs.soft())))));
     list.write('\n');

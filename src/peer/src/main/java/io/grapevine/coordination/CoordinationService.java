@@ -80,9 +80,10 @@ public interface CoordinationService {
   Optional<Job> await(JobId id, Duration limit) throws InterruptedException;
 
   /**
-   * Begins, changes or ends the {@link Pause} of this machine, and waits until that is durable.
+   * Begins, changes or ends the {@link MachinePause} of this machine, and waits until that is
+   * durable.
    *
-   * @param length from now, at most {@link Pause#MAX_LENGTH}; zero ends the pause
+   * @param length from now, at most {@link MachinePause#MAX_LENGTH}; zero ends the pause
    * @return the number of jobs that ran here at that moment
    */
   int pause(Duration length) throws IOException;

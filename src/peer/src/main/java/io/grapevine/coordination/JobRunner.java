@@ -40,14 +40,16 @@ public interface JobRunner extends AutoCloseable {
     return Optional.empty();
   }
 
-  /** The remaining time of the owner's {@link Pause}, or zero if there is none. Never blocks. */
+  /**
+   * The remaining time of the owner's {@link MachinePause}, or zero if there is none. Never blocks.
+   */
   default Duration pausedFor() {
     return Duration.ZERO;
   }
 
   /**
-   * Begins, changes or ends the owner's {@link Pause}, and waits until that is on the disk. During
-   * a pause the runner is {@linkplain #offDuty off duty}, and gives its runs back.
+   * Begins, changes or ends the owner's {@link MachinePause}, and waits until that is on the disk.
+   * During a pause the runner is {@linkplain #offDuty off duty}, and gives its runs back.
    *
    * @param length zero ends the pause
    * @param grace the time in which a run may still finish

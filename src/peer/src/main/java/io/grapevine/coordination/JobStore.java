@@ -82,9 +82,9 @@ public interface JobStore extends JobReader, AutoCloseable {
   /**
    * Gives up the claim on a job that has no worker, after all its entries. Never waits.
    *
-   * @param pause for which no requester claims it; may be zero
+   * @param backoff for which no requester claims it; may be zero
    */
-  CompletableFuture<Void> giveBack(JobId job, Duration pause);
+  CompletableFuture<Void> giveBack(JobId job, Duration backoff);
 
   /** Whether this requester has claimed the job, and it is not over. Never waits. */
   boolean isClaimed(JobId job);
@@ -122,8 +122,8 @@ public interface JobStore extends JobReader, AutoCloseable {
   void requestCancellations(List<CancelRequested> requests);
 
   /**
-   * Makes a job due that waits for a time in the store, or pauses at another requester. Waits for
-   * the store.
+   * Makes a job due that waits for a time in the store, or backs off at another requester. Waits
+   * for the store.
    */
   void makeDue(JobId id);
 

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param plannedAt when it was last put or moved on
  * @param lastJob the latest job that it has made; absent before the first
  * @param lastStatus of that job, also after the job was deleted
- * @param skips absent if no turn has been skipped
+ * @param skips absent if no tick has been skipped
  */
 public record Schedule(
     Id id,
@@ -53,7 +53,7 @@ public record Schedule(
   }
 
   /**
-   * The turns that have made no job.
+   * The ticks that have made no job.
    *
    * @param reason of the latest one, as a sentence
    */

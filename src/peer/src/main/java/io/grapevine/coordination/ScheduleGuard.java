@@ -3,7 +3,7 @@ package io.grapevine.coordination;
 import io.grapevine.job.JobSpec;
 import java.util.Optional;
 
-/** Port: decides at each turn whether the client of a schedule may still submit its job. */
+/** Port: decides at each tick whether the client of a schedule may still submit its job. */
 @FunctionalInterface
 public interface ScheduleGuard {
   /** For a peer without API keys. */

@@ -30,7 +30,7 @@ public interface ScheduleService {
       String name, Cron cron, JobRequest job, Schedule.Origin origin, @Nullable Boolean isPaused);
 
   /**
-   * Begins or ends a pause. The turns of a pause are not made up for, and do not count as skipped.
+   * Begins or ends a pause. The ticks of a pause are not made up for, and do not count as skipped.
    */
   void setPaused(Schedule schedule, boolean isPaused);
 
@@ -38,7 +38,7 @@ public interface ScheduleService {
   Optional<String> obstacle(Schedule schedule);
 
   /**
-   * Makes a job now, also during a pause, and leaves the next turn as it is.
+   * Makes a job now, also during a pause, and leaves the next tick as it is.
    *
    * @return empty if there is an {@link #obstacle}, or the previous job is unfinished
    */

@@ -54,7 +54,7 @@ public interface ScheduleStore {
    * A summary of the schedules that are not paused.
    *
    * @param nextRunAt the earliest tick; {@link Instant#MAX} if there is none
-   * @param stuck how many have skipped their last two turns
+   * @param stuck how many have skipped their last two ticks
    */
   record Outlook(Instant nextRunAt, int stuck) {}
 
@@ -65,22 +65,23 @@ public interface ScheduleStore {
    *
    * @param next the tick after it
    * @param job absent if it makes none
-   * @param skips absent if it skips no turn
+   * @param skips absent if it skips no tick
    */
-  record Turn(
+  record Tick(
       Instant now,
       Instant next,
       JobEvent.@Nullable Submitted job,
       Schedule.@Nullable Skips skips) {}
 
   /**
-   * Stores a turn in one transaction. Returns false if the schedule has changed since it was read,
+   * Stores a tick in one transaction. Returns false if the schedule has changed since it was read,
    * for example because another requester was first.
    */
-  boolean advance(Schedule schedule, Turn turn);
+  boolean advance(Schedule schedule, Tick tick);
 
   /**
-   * Stores a job out of turn. Returns false if the schedule has made another job since it was read.
+   * Stores a job between two ticks. Returns false if the schedule has made another job since it was
+   * read.
    */
   boolean run(Schedule schedule, JobEvent.Submitted job);
 }

@@ -27,7 +27,7 @@ final class Downloads {
   /** The most that are kept without a stream. Each has an open file and a buffer. */
   private static final int MAX_BROKEN = 32;
 
-  private static final Executor AFTER_MAX_PAUSE =
+  private static final Executor AFTER_MAX_DELAY =
       CompletableFuture.delayedExecutor(10, TimeUnit.MINUTES);
 
   private final Spool spool;
@@ -112,7 +112,7 @@ final class Downloads {
     }
     Optional.ofNullable(oldest).ifPresent(Download::discard);
     long size = download.size;
-    AFTER_MAX_PAUSE.execute(
+    AFTER_MAX_DELAY.execute(
         () -> {
           if (download.size == size) {
             download.discard();

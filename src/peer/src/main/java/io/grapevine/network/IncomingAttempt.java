@@ -63,7 +63,7 @@ final class IncomingAttempt implements WorkStream.Receiver {
       Stream.generate(() -> new Semaphore(16, true)).limit(64).toList();
 
   /** A result that is not acknowledged within this time releases its permit for other results. */
-  private static final Duration MAX_TURN = Duration.ofSeconds(30);
+  private static final Duration MAX_PERMIT_TIME = Duration.ofSeconds(30);
 
   private final CountDownLatch ended = new CountDownLatch(1);
   private final NetworkContext context;
@@ -172,7 +172,7 @@ final class IncomingAttempt implements WorkStream.Receiver {
         report(new WorkerEvent.CancelReceived(assignment));
         end();
       }
-      default -> throw OutgoingAttempt.outOfTurn(message);
+      default -> throw OutgoingAttempt.unexpected(message);
     }
   }
 
@@ -347,25 +347,25 @@ final class IncomingAttempt implements WorkStream.Receiver {
       digest.add(result.bytes());
       send(result, done);
     } else {
-      Thread.ofVirtual().name("grapevine-receipt").start(() -> sendInTurn(result, done));
+      Thread.ofVirtual().name("grapevine-receipt").start(() -> sendWhenPermitted(result, done));
     }
   }
 
-  private void sendInTurn(Content result, WorkerEffect.SendResult done) {
-    Semaphore turns = TRANSFERS.get(Math.floorMod(requester.hashCode(), TRANSFERS.size()));
-    long pause = Math.clamp(award.lease().toMillis() / LEASE_PARTS, 25, 10_000);
+  private void sendWhenPermitted(Content result, WorkerEffect.SendResult done) {
+    Semaphore permits = TRANSFERS.get(Math.floorMod(requester.hashCode(), TRANSFERS.size()));
+    long interval = Math.clamp(award.lease().toMillis() / LEASE_PARTS, 25, 10_000);
     try {
       do {
         if (!channel.isOpen()) {
           return;
         }
         sendHeartbeat(null);
-      } while (!turns.tryAcquire(pause, TimeUnit.MILLISECONDS));
+      } while (!permits.tryAcquire(interval, TimeUnit.MILLISECONDS));
       try {
         sendLarge(result, done);
-        var _ = ended.await(MAX_TURN.toSeconds(), TimeUnit.SECONDS);
+        var _ = ended.await(MAX_PERMIT_TIME.toSeconds(), TimeUnit.SECONDS);
       } finally {
-        turns.release();
+        permits.release();
       }
     } catch (InterruptedException stopping) {
       Thread.currentThread().interrupt();

@@ -51,7 +51,7 @@ import org.slf4j.LoggerFactory;
  * requester may send a {@code Cancel} at any time.
  *
  * <p>This class decides nothing about retries or timeouts; the scheduler does. Its task is to
- * distrust the worker. A message out of turn breaks the channel, and a result counts only if the
+ * distrust the worker. An unexpected message breaks the channel, and a result counts only if the
  * worker's receipt names this attempt and has the digest of the bytes that really came. Whatever
  * arrives on the stream counts as a heartbeat, so a result that takes a minute does not expire a
  * lease of five seconds.
@@ -165,7 +165,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
       Bytes rest = payloadOffset == 0 ? whole : whole.slice(payloadOffset, whole.size());
       WorkMessage head = payload;
       if (rest.size() > WorkStream.MAX_CONTENT) {
-        owner.sendInTurn(award, open, () -> open.send(head, rest, null));
+        owner.sendWhenPermitted(award, open, () -> open.send(head, rest, null));
       } else {
         open.send(head, rest, null);
       }
@@ -260,7 +260,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
   @Override
   public void receive(WorkStream.Channel open, WorkMessage message) throws IOException {
     if (lastReceived) {
-      throw outOfTurn(message);
+      throw unexpected(message);
     }
     switch (message) {
       case WorkMessage.Confirmation(boolean hasPayload, long offset) when !confirmed -> {
@@ -284,7 +284,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
       case WorkMessage.WorkFailure it when confirmed ->
           reportLast(
               new AttemptEvent.WorkFailed(award.attempt(), it.failure(), it.begun(), it.slotFor()));
-      default -> throw outOfTurn(message);
+      default -> throw unexpected(message);
     }
   }
 
@@ -441,7 +441,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
     end();
   }
 
-  static MalformedException outOfTurn(WorkMessage message) {
+  static MalformedException unexpected(WorkMessage message) {
     return new MalformedException(
         message.getClass().getSimpleName() + " is not what comes next on this stream");
   }

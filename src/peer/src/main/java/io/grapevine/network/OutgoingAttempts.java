@@ -19,7 +19,7 @@ final class OutgoingAttempts {
   private static final Duration MAX_IDLE = Duration.ofSeconds(20);
 
   /** A payload waits no longer for those ahead of it, one of which may take an hour. */
-  private static final Duration MAX_TURN = Duration.ofSeconds(10);
+  private static final Duration MAX_WAIT = Duration.ofSeconds(10);
 
   private static final int HEARTBEATS_PER_LEASE = 6;
 
@@ -91,7 +91,7 @@ final class OutgoingAttempts {
       stream.run(
           () -> opener.open(worker, dialLimit),
           (_, award) -> {
-            throw OutgoingAttempt.outOfTurn(award);
+            throw OutgoingAttempt.unexpected(award);
           });
     } finally {
       shared.remove(worker, stream);
@@ -103,7 +103,7 @@ final class OutgoingAttempts {
    * Sends a large payload. That of a held job waits for the one ahead of it, which is needed
    * sooner. Never blocks.
    */
-  void sendInTurn(SchedulerEffect.Dial award, WorkStream.Channel channel, Runnable send) {
+  void sendWhenPermitted(SchedulerEffect.Dial award, WorkStream.Channel channel, Runnable send) {
     CountDownLatch own = new CountDownLatch(1);
     CountDownLatch ahead = transfers.put(award.worker(), own);
     Thread.ofVirtual()
@@ -112,7 +112,7 @@ final class OutgoingAttempts {
             () -> {
               try {
                 if (ahead != null && award.mayWait()) {
-                  awaitTurn(ahead, channel, award.lease().toNanos() / HEARTBEATS_PER_LEASE);
+                  awaitEarlier(ahead, channel, award.lease().toNanos() / HEARTBEATS_PER_LEASE);
                 }
                 send.run();
                 channel.stream().awaitWritten();
@@ -125,11 +125,12 @@ final class OutgoingAttempts {
             });
   }
 
-  private static void awaitTurn(CountDownLatch ahead, WorkStream.Channel channel, long pauseNanos)
+  private static void awaitEarlier(
+      CountDownLatch ahead, WorkStream.Channel channel, long intervalNanos)
       throws InterruptedException {
-    for (long left = MAX_TURN.toNanos();
-        left > 0 && !ahead.await(pauseNanos, TimeUnit.NANOSECONDS);
-        left -= pauseNanos) {
+    for (long left = MAX_WAIT.toNanos();
+        left > 0 && !ahead.await(intervalNanos, TimeUnit.NANOSECONDS);
+        left -= intervalNanos) {
       channel.heartbeat(Duration.ZERO);
     }
   }

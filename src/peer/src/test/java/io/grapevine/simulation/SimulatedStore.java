@@ -378,7 +378,7 @@ final class SimulatedStore {
         safety.written(write.writer(), entry);
         addToLane(write.job(), Duration.ZERO);
       }
-      case SchedulerEffect.GiveBack back -> addToLane(back.job(), back.pause());
+      case SchedulerEffect.GiveBack back -> addToLane(back.job(), back.backoff());
       default -> append(write.writer(), (SchedulerEffect.Write) write.effect());
     }
     if (write.award() != null) {

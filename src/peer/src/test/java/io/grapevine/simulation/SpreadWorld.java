@@ -315,7 +315,7 @@ final class SpreadWorld {
     }
 
     private void giveBack(SchedulerEffect.GiveBack back) {
-      stored.add(back.job(), now.plus(back.pause()));
+      stored.add(back.job(), now.plus(back.backoff()));
       handle(new SchedulerEvent.Stored(back.job(), back.write()));
     }
 

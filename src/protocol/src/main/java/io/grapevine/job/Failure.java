@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param code the machine-readable cause
  * @param detail for people: what happened and what to do; at most 2 000 characters
  * @param retryable whether the same request may succeed later, or at another worker
- * @param retryAfter the pause that the failed worker asks for, from 1 ms to a day; absent if it
+ * @param retryAfter the delay that the failed worker asks for, from 1 ms to a day; absent if it
  *     asks for none
  * @param stackTrace of the handler; absent unless that wants its requester to store it
  * @param schema present if the handler has not run, because the payload does not fit the worker's

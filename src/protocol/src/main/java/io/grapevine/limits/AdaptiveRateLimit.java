@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * An adaptive rate limiter that learns from a service's refusals how fast it may be called.
  *
- * <p>Calls are unlimited until the first refusal, which pauses all of them. After the pause they
- * are evenly spaced, at slightly less than the rate that the service accepted before it refused.
- * That rate holds for a while and then rises with each call, until the service refuses again or the
- * limit disappears. Not thread-safe.
+ * <p>Calls are unlimited until the first refusal, which holds back all of them. After the backoff
+ * they are evenly spaced, at slightly less than the rate that the service accepted before it
+ * refused. That rate holds for a while and then rises with each call, until the service refuses
+ * again or the limit disappears. Not thread-safe.
  *
  * @param <K> identifies a call
  */
@@ -23,7 +23,7 @@ public final class AdaptiveRateLimit<K> {
   /** The number of recent calls that are remembered. */
   private static final int MAX_CALLS = 256;
 
-  private static final Duration MIN_PAUSE = Duration.ofMillis(100);
+  private static final Duration MIN_BACKOFF = Duration.ofMillis(100);
 
   /** Pacing ends when the interval falls below this value. */
   private static final Duration MIN_INTERVAL = Duration.ofMillis(1);
@@ -35,8 +35,8 @@ public final class AdaptiveRateLimit<K> {
   private static final double MARGIN = 1.05;
 
   /**
-   * The window of the first measurement, in multiples of the pause. It is longer than later ones
-   * because the first calls are slow to arrive. A pace that is too fast costs one more pause; one
+   * The window of the first measurement, in multiples of the backoff. It is longer than later ones
+   * because the first calls are slow to arrive. A pace that is too fast costs one more backoff; one
    * that is too slow costs much more.
    */
   private static final int FIRST_WINDOW = 3;
@@ -47,12 +47,12 @@ public final class AdaptiveRateLimit<K> {
   private static final int MAX_STEADY_CALLS = 5;
 
   /**
-   * Each earlier pause keeps the rate constant for this many more calls, since the limit seems
+   * Each earlier backoff keeps the rate constant for this many more calls, since the limit seems
    * permanent.
    */
-  private static final int STEADY_PER_PAUSE = 4;
+  private static final int STEADY_PER_BACKOFF = 4;
 
-  private static final int MAX_PAUSES = 4;
+  private static final int MAX_BACKOFFS = 4;
 
   /**
    * After the steady period, the n-th call multiplies the interval by the n-th power of this
@@ -63,13 +63,13 @@ public final class AdaptiveRateLimit<K> {
   private final Map<K, Call> calls = new BoundedMap<>(MAX_CALLS);
   private final Duration usual;
   private Duration interval = Duration.ZERO;
-  private Instant pausedUntil = Instant.EPOCH;
+  private Instant blockedUntil = Instant.EPOCH;
   private Instant steadyUntil = Instant.EPOCH;
   private Instant nextAt = Instant.EPOCH;
   private int faster;
-  private int pauses;
+  private int backoffs;
 
-  /** The start time of the call whose refusal caused the latest pause. */
+  /** The start time of the call whose refusal caused the latest backoff. */
   private Instant refusedAt = Instant.EPOCH;
 
   private Duration refusedInterval = Duration.ZERO;
@@ -99,7 +99,7 @@ public final class AdaptiveRateLimit<K> {
       interval = times(interval, Math.pow(FASTER, ++faster));
       if (interval.compareTo(max(usual, MIN_INTERVAL)) < 0) {
         interval = Duration.ZERO;
-        pauses = 0;
+        backoffs = 0;
       }
     }
     nextAt = now.plus(interval);
@@ -108,7 +108,7 @@ public final class AdaptiveRateLimit<K> {
   /**
    * The service has refused a call.
    *
-   * @param asked the pause that the service asks for; absent if it names none
+   * @param asked the backoff that the service asks for; absent if it names none
    * @param isLimited whether the call with a key counted towards the same limit
    */
   public void refused(K key, @Nullable Duration asked, Predicate<K> isLimited, Instant now) {
@@ -116,34 +116,36 @@ public final class AdaptiveRateLimit<K> {
     calls.put(key, new Call(began, false));
     // Refusals of calls that were already in flight belong to the same overload, so they do not
     // count again.
-    if (!began.isBefore(pausedUntil)) {
-      boolean wasOpen = interval.isZero() || passedSince(pausedUntil, isLimited) > 0;
+    if (!began.isBefore(blockedUntil)) {
+      boolean wasOpen = interval.isZero() || passedSince(blockedUntil, isLimited) > 0;
       closedSince = wasOpen ? began : closedSince;
-      pauses += wasOpen ? 1 : 0;
+      backoffs += wasOpen ? 1 : 0;
       refusedAt = began;
       refusedInterval = wasOpen ? max(interval, usual) : times(interval, 0.5);
     }
-    Duration named = asked == null ? RetryPause.FIRST : max(asked, MIN_PAUSE);
+    Duration named = asked == null ? RetryDelay.FIRST : max(asked, MIN_BACKOFF);
     // A service that refuses everything is asked less and less often.
-    pausedUntil =
-        max(pausedUntil, now.plus(max(named, min(closedFor().dividedBy(4), RetryPause.LONGEST))));
-    Duration window = pauses > 1 ? named : named.multipliedBy(FIRST_WINDOW);
+    blockedUntil =
+        max(blockedUntil, now.plus(max(named, min(closedFor().dividedBy(4), RetryDelay.LONGEST))));
+    Duration window = backoffs > 1 ? named : named.multipliedBy(FIRST_WINDOW);
     learn(named, passedSince(refusedAt.minus(window), isLimited));
   }
 
-  private void learn(Duration pause, int passed) {
+  private void learn(Duration backoff, int passed) {
     Duration measured =
         passed > 0
-            ? max(times(pause, MARGIN / passed), times(refusedInterval, MARGIN * MARGIN))
-            : max(pause.dividedBy(10), min(refusedInterval.multipliedBy(2), times(pause, MARGIN)));
-    interval = min(measured, RetryPause.LONGEST);
+            ? max(times(backoff, MARGIN / passed), times(refusedInterval, MARGIN * MARGIN))
+            : max(
+                backoff.dividedBy(10),
+                min(refusedInterval.multipliedBy(2), times(backoff, MARGIN)));
+    interval = min(measured, RetryDelay.LONGEST);
     faster = 0;
     steadyUntil =
-        pausedUntil
+        blockedUntil
             .plus(STEADY_PER_CALL.multipliedBy(Math.min(passed, MAX_STEADY_CALLS)))
             .plus(
                 interval.multipliedBy(
-                    (long) STEADY_PER_PAUSE * Math.clamp(pauses - 1L, 0, MAX_PAUSES)));
+                    (long) STEADY_PER_BACKOFF * Math.clamp(backoffs - 1L, 0, MAX_BACKOFFS)));
   }
 
   private int passedSince(Instant since, Predicate<K> isLimited) {
@@ -163,14 +165,14 @@ public final class AdaptiveRateLimit<K> {
     return interval;
   }
 
-  /** The end of the latest pause. */
-  public Instant pausedUntil() {
-    return pausedUntil;
+  /** The end of the latest backoff. */
+  public Instant blockedUntil() {
+    return blockedUntil;
   }
 
   /** When the next call may begin. */
   public Instant nextAt() {
-    return max(nextAt, pausedUntil);
+    return max(nextAt, blockedUntil);
   }
 
   /** For how long the service had refused every call at its latest refusal. */

@@ -48,7 +48,7 @@ final class Attempt {
   @Nullable Instant startedAt;
 
   /**
-   * When the current phase times out: the end of the dial timeout, the lease, or the pause before a
+   * When the current phase times out: the end of the dial timeout, the lease, or the delay before a
    * redial.
    */
   Instant dueAt = Instant.MAX;

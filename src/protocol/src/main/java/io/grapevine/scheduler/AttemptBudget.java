@@ -14,7 +14,7 @@ import java.util.function.Predicate;
  */
 final class AttemptBudget {
   /**
-   * The most awards that cost no attempt, which bounds the history. The pauses of {@link
+   * The most awards that cost no attempt, which bounds the history. The backoffs of {@link
    * RetryBackoff} grow, so workers cannot cause so many within a year.
    */
   static final int MAX_UNCHARGED = 500;

@@ -41,7 +41,7 @@ final class Backlog {
   /** The most looks that a missing lane outlasts, which bounds the lanes in memory. */
   private static final int MAX_AGE = 16;
 
-  private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
   private final JobQueue queue;
   private final FairQueue fairQueue;
@@ -176,7 +176,7 @@ final class Backlog {
         lane.stored = lane.stored > count ? lane.stored - count : Math.max(1, 2 * count);
         lane.age = 0;
       }
-      case UNKNOWN -> lane.retryAt = effects.now().plus(RETRY_PAUSE);
+      case UNKNOWN -> lane.retryAt = effects.now().plus(RETRY_DELAY);
     }
     queue.expect(answered.claim().sample(), -lane.grants.size());
     lane.grants.clear();

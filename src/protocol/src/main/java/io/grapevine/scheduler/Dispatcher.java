@@ -60,7 +60,7 @@ import org.jspecify.annotations.Nullable;
  * still has unserved jobs gets an offer if one is due (see {@link Offers}).
  *
  * <p>A pass looks only at the kinds that have slots, and at the few whose turn it is to ask for
- * some (see {@link OfferTurns}). Kinds take these turns among others that are as likely to get a
+ * some (see {@link OfferRotation}). Kinds take these turns among others that are as likely to get a
  * bid, so thousands of jobs for machines that are off delay no job for a machine that is on.
  *
  * <p>Most waiting jobs are in the store, and a {@link Lane} stands for them in the queue. For a
@@ -93,7 +93,7 @@ final class Dispatcher {
   private static final Duration ANSWER_TIME = Duration.ofMillis(500);
 
   /** How long a kind may ask for slots while others wait to do so. */
-  private static final Duration TURN = Duration.ofSeconds(1);
+  private static final Duration TURN_LENGTH = Duration.ofSeconds(1);
 
   /** The most kinds that ask for their first slot at once, if they can expect one. */
   private static final int MAX_ASKING = 32;
@@ -125,10 +125,11 @@ final class Dispatcher {
   /** The times of the offers that gossip has not yet reported as published. */
   private final Map<Long, Instant> unreported = new LinkedHashMap<>();
 
-  private final OfferTurns likely = new OfferTurns(MAX_ASKING, TURN);
-  private final OfferTurns possible = new OfferTurns(MAX_ASKING, TURN);
-  private final OfferTurns unlikely = new OfferTurns(MAX_ASKING / 2, TURN.multipliedBy(4));
-  private final List<OfferTurns> allTurns = List.of(likely, possible, unlikely);
+  private final OfferRotation likely = new OfferRotation(MAX_ASKING, TURN_LENGTH);
+  private final OfferRotation possible = new OfferRotation(MAX_ASKING, TURN_LENGTH);
+  private final OfferRotation unlikely =
+      new OfferRotation(MAX_ASKING / 2, TURN_LENGTH.multipliedBy(4));
+  private final List<OfferRotation> rotations = List.of(likely, possible, unlikely);
 
   /** The kinds that the next pass looks at. */
   private final Set<Kind> watched = new LinkedHashSet<>();
@@ -308,9 +309,9 @@ final class Dispatcher {
       caughtUpAt = now;
       unserved.forEach((kind, job) -> ask(kind, Math.max(1, fairQueue.size(kind)), job, now));
       dueAt = asking().map(this::nextOffer).filter(now::isBefore).reduce(dueAt, Comparables::min);
-      dueAt = allTurns.stream().map(OfferTurns::nextChange).reduce(dueAt, Comparables::min);
+      dueAt = rotations.stream().map(OfferRotation::nextChange).reduce(dueAt, Comparables::min);
     } else {
-      dueAt = min(dueAt, now.plus(TURN));
+      dueAt = min(dueAt, now.plus(TURN_LENGTH));
     }
   }
 
@@ -321,7 +322,7 @@ final class Dispatcher {
   private boolean isBehind(Instant now) {
     unreported.values().removeIf(at -> now.isAfter(at.plus(MAX_REPORT_TIME)));
     return unreported.size() >= MAX_ASKING
-        || (now.isBefore(caughtUpAt.plus(TURN)) && backlog.openClaims() >= MAX_ASKING);
+        || (now.isBefore(caughtUpAt.plus(TURN_LENGTH)) && backlog.openClaims() >= MAX_ASKING);
   }
 
   private void chooseWatched(boolean mayAsk, Instant now) {
@@ -338,13 +339,13 @@ final class Dispatcher {
         .forEach(watched::add);
     for (Kind kind : List.copyOf(watched)) {
       WaitingJob first = first(kind);
-      OfferTurns own =
-          first != null && registry(kind).slots(now) == 0 ? turnsFor(kind, first, now) : null;
-      for (OfferTurns turns : allTurns) {
-        if (first != null && turns == own) {
-          turns.add(kind, first.spec());
+      OfferRotation own =
+          first != null && registry(kind).slots(now) == 0 ? rotationFor(kind, first, now) : null;
+      for (OfferRotation rotation : rotations) {
+        if (first != null && rotation == own) {
+          rotation.add(kind, first.spec());
         } else {
-          turns.remove(kind);
+          rotation.remove(kind);
         }
       }
       if (first == null) {
@@ -353,16 +354,16 @@ final class Dispatcher {
       }
     }
     if (mayAsk) {
-      allTurns.forEach(turns -> watched.addAll(turns.advance(now)));
+      rotations.forEach(rotation -> watched.addAll(rotation.advance(now)));
     }
-    allTurns.forEach(turns -> watched.removeIf(turns::isWaiting));
+    rotations.forEach(rotation -> watched.removeIf(rotation::isWaiting));
   }
 
   /**
    * A kind that no announcement fits may still get a bid, because handlers add attributes of their
    * own.
    */
-  private OfferTurns turnsFor(Kind kind, WaitingJob first, Instant now) {
+  private OfferRotation rotationFor(Kind kind, WaitingJob first, Instant now) {
     if (!isAllowed(first) || !mayGetBids(kind, now)) {
       return unlikely;
     }
@@ -370,15 +371,15 @@ final class Dispatcher {
   }
 
   private Stream<Kind> asking() {
-    return allTurns.stream().flatMap(turns -> turns.asking().stream());
+    return rotations.stream().flatMap(rotation -> rotation.asking().stream());
   }
 
   /** While kinds queue for their turns, offers are not repeated quickly. */
   private Instant nextOffer(Kind kind) {
     Offers own = registry(kind).offers();
     Instant due = own.due(Math.max(1, fairQueue.size(kind)));
-    return allTurns.stream().anyMatch(turns -> turns.isCrowded(kind))
-        ? max(due, own.askedAt().plus(TURN))
+    return rotations.stream().anyMatch(rotation -> rotation.isCrowded(kind))
+        ? max(due, own.askedAt().plus(TURN_LENGTH))
         : due;
   }
 

@@ -26,12 +26,12 @@ import java.util.function.Supplier;
  * an attempt goes through these phases:
  *
  * <pre>
- * DIALING --confirmed--&gt; RUNNING --connection breaks--&gt; REDIALING &lt;--pause--&gt; LOST
+ * DIALING --confirmed--&gt; RUNNING --connection breaks--&gt; REDIALING &lt;--delay--&gt; LOST
  *                           ^-----------confirmed-----------'
  * </pre>
  *
  * <p>For example, the Wi-Fi of a worker drops for 200 ms. The requester presents the same award
- * again at once, and that dial fails. After a pause of 250 ms the next one succeeds, the worker
+ * again at once, and that dial fails. After a delay of 250 ms the next one succeeds, the worker
  * confirms that it still runs the attempt, and the history of the job shows nothing of it.
  *
  * <p>All jobs have the same patience. A worker may be silent for one lease, or for a tenth of the
@@ -332,12 +332,10 @@ final class FailureDetector {
     return Optional.empty();
   }
 
-  /**
-   * Pauses before the next dial. If patience ends first, the attempt becomes overdue or is lost.
-   */
+  /** Waits before the next dial. If patience ends first, the attempt becomes overdue or is lost. */
   private Optional<Loss> dialLater(Attempt lost, String error) {
     lost.phase = Phase.LOST;
-    lost.dueAt = now().plus(config.reconnect().pause(lost));
+    lost.dueAt = now().plus(config.reconnect().delay(lost));
     lost.failedDials++;
     lost.dialError = error;
     boolean mayMove = mayStartAgain.getAsBoolean() && !isPast(timeoutOf(lost));

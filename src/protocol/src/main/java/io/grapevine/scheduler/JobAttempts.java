@@ -39,13 +39,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Takes one job from its submission to exactly one outcome. It awards the job to a slot, and
- * decides what follows whenever an attempt ends: another attempt, a pause, or the outcome. Whether
- * a silent worker still counts as alive is a separate question, which the {@link FailureDetector}
- * answers.
+ * decides what follows whenever an attempt ends: another attempt, a backoff, or the outcome.
+ * Whether a silent worker still counts as alive is a separate question, which the {@link
+ * FailureDetector} answers.
  *
  * <p>For example, a job with {@code maxAttempts} 3 is awarded to worker A, which declines because
  * its slot has expired. That costs a dial but no attempt (see {@link AttemptBudget}). Worker B runs
- * the job and reports a retryable failure, so B gets a pause (see {@link RetryBackoff}) and the job
+ * the job and reports a retryable failure, so B backs off (see {@link RetryBackoff}) and the job
  * returns to its place in the queue. Worker C falls silent and is given up. While the job waits for
  * its third start, C's result arrives after all. It is accepted, because the first result wins,
  * whichever attempt it comes from.
@@ -59,7 +59,9 @@ import org.jspecify.annotations.Nullable;
  * any other one gets it, since they may have finished meanwhile.
  */
 final class JobAttempts implements WaitingJob {
-  /** How long a job waits for new bidders when all known workers pause until after its deadline. */
+  /**
+   * How long a job waits for new bidders when all known workers back off until after its deadline.
+   */
   static final Duration LAST_CHANCE = Duration.ofSeconds(1);
 
   /** The time that a job is held counts towards its own timeout, which must leave room. */
@@ -186,7 +188,7 @@ final class JobAttempts implements WaitingJob {
   /** Whether the job needs a slot now. */
   boolean wantsSlot() {
     boolean isWaiting = hasWorker() ? attempts.has(each -> each.isOverdue) : !attempts.isUsedUp();
-    return isWaiting && !isOver() && isTimeLeft() && !backoff.isPausing(now());
+    return isWaiting && !isOver() && isTimeLeft() && !backoff.isBackingOff(now());
   }
 
   /** Whether the work could be repeated if the open attempt were lost. */
@@ -199,7 +201,7 @@ final class JobAttempts implements WaitingJob {
     return worker.accepts(spec)
         && !mismatches.rulesOut(worker)
         && at.isBefore(deadline)
-        && !backoff.isPausing(worker.id(), at)
+        && !backoff.isBackingOff(worker.id(), at)
         && !attempts.has(each -> each.isOpen() && each.worker.equals(worker.id()));
   }
 
@@ -214,18 +216,20 @@ final class JobAttempts implements WaitingJob {
   /**
    * The workers that must not get this job now, because it recently failed or was declined there.
    */
-  Set<PeerId> pausing() {
-    Set<PeerId> pausing = new LinkedHashSet<>(backoff.pausing(now()));
-    attempts.open().forEach(overdue -> pausing.add(overdue.worker));
+  Set<PeerId> backingOff() {
+    Set<PeerId> backingOff = new LinkedHashSet<>(backoff.backingOff(now()));
+    attempts.open().forEach(overdue -> backingOff.add(overdue.worker));
     if (!attempts.all().isEmpty()) {
-      registry.workers().stream().filter(mismatches::rulesOut).forEach(it -> pausing.add(it.id()));
+      registry.workers().stream()
+          .filter(mismatches::rulesOut)
+          .forEach(it -> backingOff.add(it.id()));
     }
-    return pausing;
+    return backingOff;
   }
 
   /** The rate limit that this job is waiting for, if any. */
   Optional<Refusal> limit(Instant at) {
-    return limit().filter(met -> backoff.isPausing(met.worker(), at));
+    return limit().filter(met -> backoff.isBackingOff(met.worker(), at));
   }
 
   /** The rate limit that ended the latest attempt, if one did. */
@@ -377,7 +381,7 @@ final class JobAttempts implements WaitingJob {
   }
 
   private boolean mayAnyoneStart() {
-    return !backoff.isPausing(now())
+    return !backoff.isBackingOff(now())
         && registry.workers().stream()
             .anyMatch(worker -> worker.isPresent(now()) && mayStartAt(worker, now()));
   }
@@ -718,7 +722,7 @@ final class JobAttempts implements WaitingJob {
       lastChance = now().plus(LAST_CHANCE);
     } else if (spec.options().backoff() != null && attempts.starts() > startsBeforeBackoff) {
       defer(spec.options().backoff());
-    } else if (backoff.isPausing(now()) && !retryAt.isBefore(deadline)) {
+    } else if (backoff.isBackingOff(now()) && !retryAt.isBefore(deadline)) {
       endTooLate(retryAt);
     } else if (!retryAt.isBefore(deadline)) {
       lastChance = now().plus(LAST_CHANCE);
@@ -729,15 +733,15 @@ final class JobAttempts implements WaitingJob {
    * How long the job, which has no worker, would not start at some workers because it has failed
    * there; zero if it may start at any.
    */
-  Duration pauseLeft(Instant now) {
+  Duration backoffLeft(Instant now) {
     return backoff
         .end(now)
         .map(end -> Duration.between(now, min(end, deadline)))
         .orElse(Duration.ZERO);
   }
 
-  void endPauses() {
-    backoff.endPauses();
+  void endBackoffs() {
+    backoff.endBackoffs();
   }
 
   /** Whether a worker that accepts the job has been heard lately. */
@@ -746,11 +750,11 @@ final class JobAttempts implements WaitingJob {
         .anyMatch(worker -> worker.isPresent(now()) && worker.accepts(spec));
   }
 
-  /** Leaves the job to the store, where a pause of hours costs no memory. */
-  private void defer(BackoffPolicy pauses) {
+  /** Leaves the job to the store, where a backoff of hours costs no memory. */
+  private void defer(BackoffPolicy policy) {
     Duration asked =
         attempts.last().map(last -> last.failure).map(Failure::retryAfter).orElse(Duration.ZERO);
-    Instant until = now().plus(max(pauses.after(attempts.starts(), spec.id()), asked));
+    Instant until = now().plus(max(policy.after(attempts.starts(), spec.id()), asked));
     if (until.isBefore(deadline)) {
       writeAhead.defer(until);
     } else {
@@ -850,8 +854,8 @@ final class JobAttempts implements WaitingJob {
         case JobEvent.Released released -> requester = released.requester();
         case JobEvent.Deferred _ -> {
           startsBeforeBackoff = attempts.starts();
-          // The store has ended this pause, early if a client asked for that.
-          backoff.endPauses();
+          // The store has ended this backoff, early if a client asked for that.
+          backoff.endBackoffs();
         }
         case JobEvent.Awarded award -> {
           Attempt attempt = new Attempt(award, requester);
@@ -891,7 +895,7 @@ final class JobAttempts implements WaitingJob {
 
   /**
    * Replays the end of an attempt and restores its backoff. A clock that was set back does not
-   * lengthen the pause.
+   * lengthen it.
    */
   private Attempt restore(JobEvent.AttemptEnded ended) {
     Attempt attempt = attempts.get(ended.attempt());

@@ -21,8 +21,8 @@ import java.util.function.Predicate;
  * in the meantime.
  */
 final class JobRecovery {
-  /** The pause before a read, and before a failed one is repeated. */
-  private static final Duration PAUSE = Duration.ofSeconds(1);
+  /** The delay before a read, and before a failed one is repeated. */
+  private static final Duration DELAY = Duration.ofSeconds(1);
 
   /** New submissions are rejected while this many jobs await recovery. */
   private static final int MAX_JOBS = 10_000;
@@ -59,7 +59,7 @@ final class JobRecovery {
     jobs.put(job, reason);
     requested.remove(job);
     // After a defect or a refusal the store works, so there is no reason to wait.
-    Instant at = reason.endsJob() || reason == Reason.REFUSED ? now : now.plus(PAUSE);
+    Instant at = reason.endsJob() || reason == Reason.REFUSED ? now : now.plus(DELAY);
     next = Optional.of(next.filter(at::isAfter).orElse(at));
   }
 
@@ -89,7 +89,7 @@ final class JobRecovery {
     }
     jobs.keySet().stream().filter(isReadable).forEach(requested::add);
     isReading = !requested.isEmpty();
-    next = isReading ? Optional.empty() : afterPause(now);
+    next = isReading ? Optional.empty() : afterDelay(now);
     return new LinkedHashSet<>(requested);
   }
 
@@ -109,11 +109,11 @@ final class JobRecovery {
   void endRead(Instant now) {
     isReading = false;
     requested.clear();
-    next = afterPause(now);
+    next = afterDelay(now);
   }
 
-  private Optional<Instant> afterPause(Instant now) {
-    return jobs.isEmpty() ? Optional.empty() : Optional.of(now.plus(PAUSE));
+  private Optional<Instant> afterDelay(Instant now) {
+    return jobs.isEmpty() ? Optional.empty() : Optional.of(now.plus(DELAY));
   }
 
   Optional<Instant> nextDeadline() {

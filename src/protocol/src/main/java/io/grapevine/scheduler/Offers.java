@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The offers for one kind of job, and the answers to the latest one. One offer asks for slots for
- * all waiting jobs, when no slot is good for them. The offer is repeated after growing pauses, and
+ * all waiting jobs, when no slot is good for them. The offer is repeated after growing delays, and
  * sooner when twice as many jobs wait.
  *
  * <p>In a large network two costs need a limit. Gossip carries each offer to every worker of the
- * type, so the pauses grow with the number of workers. And each answer needs a connection, so only
+ * type, so the delays grow with the number of workers. And each answer needs a connection, so only
  * a {@link Sample} answers. It is meant to hold 32 workers that can do the jobs, and up to 256 if
  * many jobs wait or if they wait for long.
  *
@@ -52,14 +52,14 @@ final class Offers {
    */
   private static final int JOBS_PER_WORKER = 2;
 
-  /** The first pause before an offer is repeated. By then the answers have come. */
-  private static final Scaled MIN_PAUSE = new Scaled(Duration.ofMillis(100), Duration.ofSeconds(1));
+  /** The first delay before an offer is repeated. By then the answers have come. */
+  private static final Scaled MIN_DELAY = new Scaled(Duration.ofMillis(100), Duration.ofSeconds(1));
 
   /**
-   * The maximum pause between offers. It is shorter than the timeouts after which requester and
+   * The maximum delay between offers. It is shorter than the timeouts after which requester and
    * worker forget each other.
    */
-  private static final Scaled MAX_PAUSE = new Scaled(Duration.ofSeconds(2), Duration.ofSeconds(4));
+  private static final Scaled MAX_DELAY = new Scaled(Duration.ofSeconds(2), Duration.ofSeconds(4));
 
   /** Shortest time between two offers of a kind, however many jobs come. */
   private static final Scaled MIN_INTERVAL =
@@ -87,7 +87,7 @@ final class Offers {
   private int announced;
 
   private Instant firstAskedAt = Instant.MAX;
-  private Duration pause = Duration.ZERO;
+  private Duration delay = Duration.ZERO;
   private int jobs;
   private int expected;
   private int recipients = -1;
@@ -118,7 +118,7 @@ final class Offers {
 
   /** When the next offer is due, given the number of waiting jobs. */
   Instant due(int waiting) {
-    return askedAt.plus(waiting >= 2 * jobs ? MIN_INTERVAL.among(audience) : pause);
+    return askedAt.plus(waiting >= 2 * jobs ? MIN_INTERVAL.among(audience) : delay);
   }
 
   Instant askedAt() {
@@ -138,7 +138,7 @@ final class Offers {
    */
   Sample ask(int waiting, int capable, OptionalInt start, Instant now) {
     boolean isRepeated = jobs > 0;
-    boolean isSettled = recipients != 0 && !now.isBefore(askedAt.plus(MIN_PAUSE.among(audience)));
+    boolean isSettled = recipients != 0 && !now.isBefore(askedAt.plus(MIN_DELAY.among(audience)));
     if (isSettled && sample != null) {
       suitable = suitableIn(sample);
     }
@@ -148,12 +148,12 @@ final class Offers {
     int width = widthFor(wanted, suitable > 0 ? suitable : capable);
     int refusalWidth = Math.min(width, widthFor(MIN_ASKED, audience));
     sample = start.isPresent() ? new Sample(start.getAsInt(), width, refusalWidth) : null;
-    pause =
+    delay =
         isRepeated && waiting < 2 * jobs
-            ? min(pause.multipliedBy(2), MAX_PAUSE.among(audience))
-            : MIN_PAUSE.among(audience);
+            ? min(delay.multipliedBy(2), MAX_DELAY.among(audience))
+            : MIN_DELAY.among(audience);
     boolean isWidest = sample == null || width == Sample.RING || wanted == MAX_ASKED;
-    Instant answeredAt = now.plus(MIN_PAUSE.among(audience));
+    Instant answeredAt = now.plus(MIN_DELAY.among(audience));
     growsUntil = isWidest ? min(growsUntil, answeredAt) : Instant.MAX;
     askedAt = now;
     unansweredSince = capable > announced ? now : min(unansweredSince, now);
@@ -192,12 +192,12 @@ final class Offers {
 
   /** Whether no suitable worker has answered in time, and no worker of the type has come since. */
   boolean areInVain(int capable, Instant now) {
-    return capable <= announced && !now.minus(MIN_PAUSE.most()).isBefore(unansweredSince);
+    return capable <= announced && !now.minus(MIN_DELAY.most()).isBefore(unansweredSince);
   }
 
   /** Whether the latest offer is recent enough to tell that a worker is missing. */
   boolean isRecent(Instant now) {
-    return now.isBefore(askedAt.plus(MAX_PAUSE.most()));
+    return now.isBefore(askedAt.plus(MAX_DELAY.most()));
   }
 
   /** No job waits any more: the next one gets an offer at once. */

@@ -8,15 +8,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Limits how often the progress of an attempt is recorded in the job's history. The first reports
- * are recorded soon, for a client that watches; the more records there are, the longer the pauses.
- * A report that comes too early waits for the next heartbeat, so the latest one is never lost.
+ * are recorded soon, for a client that watches; the more records there are, the longer the
+ * intervals. A report that comes too early waits for the next heartbeat, so the latest one is never
+ * lost.
  */
 final class ProgressThrottle {
   /** The minimum time between two records. A Grapevine worker reports at most half as often. */
-  static final Duration PAUSE = Duration.ofMillis(250);
+  static final Duration INTERVAL = Duration.ofMillis(250);
 
   /**
-   * The pause quadruples after every this many records. An hour of two reports per second thus
+   * The interval quadruples after every this many records. An hour of two reports per second thus
    * leaves about 860 records.
    */
   static final int STEP = 240;
@@ -37,7 +38,7 @@ final class ProgressThrottle {
     Optional<Progress> next = Optional.ofNullable(pending).filter(_ -> !now.isBefore(due));
     if (next.isPresent()) {
       pending = null;
-      due = now.plus(PAUSE.multipliedBy(1L << (2 * Math.min(recorded++ / STEP, MAX_STEPS))));
+      due = now.plus(INTERVAL.multipliedBy(1L << (2 * Math.min(recorded++ / STEP, MAX_STEPS))));
     }
     return next;
   }

@@ -11,12 +11,12 @@ import java.time.Duration;
  * @param limit shortest search after a restart
  * @param lossLimit how long a worker that has closed its connection is dialled before the job may
  *     move; never longer than the rest of the lease
- * @param pause before a dial that follows a failed one; doubles each time up to {@code maxPause}
- * @param maxPause longest such pause
+ * @param delay before a dial that follows a failed one; doubles each time up to {@code maxDelay}
+ * @param maxDelay longest such delay
  * @param grace time to ask for a result after a restart, even if the job's time is over by then
  */
 public record ReconnectPolicy(
-    Duration limit, Duration lossLimit, Duration pause, Duration maxPause, Duration grace) {
+    Duration limit, Duration lossLimit, Duration delay, Duration maxDelay, Duration grace) {
   /**
    * The maximum number of reconnections in a row that each last less than a lease. Without a limit,
    * a worker could accept the award and break the connection for ever.
@@ -33,9 +33,9 @@ public record ReconnectPolicy(
         Duration.ofSeconds(2));
   }
 
-  /** The pause before the next dial of a lost attempt. */
-  Duration pause(Attempt lost) {
+  /** The delay before the next dial of a lost attempt. */
+  Duration delay(Attempt lost) {
     int doublings = Math.max(0, lost.reconnects - 1) + lost.failedDials;
-    return min(pause.multipliedBy(1L << Math.min(doublings, Short.SIZE)), maxPause);
+    return min(delay.multipliedBy(1L << Math.min(doublings, Short.SIZE)), maxDelay);
   }
 }

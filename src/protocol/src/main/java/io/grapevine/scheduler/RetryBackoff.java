@@ -7,7 +7,7 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.Comparables;
-import io.grapevine.limits.RetryPause;
+import io.grapevine.limits.RetryDelay;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -21,26 +21,26 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The pauses before a job is tried again after its work has failed. Each pause is twice as long as
- * the one before. The first failure may be the worker's own problem, so only that worker pauses,
- * and another one takes over at once. After failures at two workers the problem is likely outside
- * of them, and all workers pause.
+ * The backoffs before a job is tried again after its work has failed. Each backoff is twice as long
+ * as the one before. The first failure may be the worker's own problem, so only that worker backs
+ * off, and another one takes over at once. After failures at two workers the problem is likely
+ * outside of them, and all workers back off.
  *
- * <p>A job whose client has chosen a {@link io.grapevine.job.BackoffPolicy} pauses by that instead.
- * For such a job, this class only keeps the pauses that single workers have asked for.
+ * <p>A job whose client has chosen a {@link io.grapevine.job.BackoffPolicy} backs off by that
+ * instead. For such a job, this class only keeps the backoffs that single workers have asked for.
  */
 final class RetryBackoff {
-  /** The pause end that excludes a worker permanently, because it cannot do the job. */
+  /** The backoff end that excludes a worker permanently, because it cannot do the job. */
   static final Instant NEVER = Instant.MAX;
 
-  /** The pause of a worker after a declined award; twice as long after each further one. */
+  /** The backoff of a worker after a declined award; twice as long after each further one. */
   private static final Duration DECLINED = Duration.ofMillis(50);
 
   private static final int MAX_DOUBLINGS = 10;
 
   /**
-   * After so many declined awards, all workers share one growing pause, or many sick ones would use
-   * up the job's awards.
+   * After so many declined awards, all workers share one growing backoff, or many sick ones would
+   * use up the job's awards.
    */
   private static final int MANY_DECLINES = 200;
 
@@ -48,12 +48,12 @@ final class RetryBackoff {
   private final Map<PeerId, Instant> ends = new LinkedHashMap<>();
 
   /**
-   * The workers that failed with a code other than {@code UNREACHABLE}. Two of them start a pause
+   * The workers that failed with a code other than {@code UNREACHABLE}. Two of them start a backoff
    * for all workers.
    */
   private final Set<PeerId> broken = new LinkedHashSet<>();
 
-  /** The sum of the pauses of each worker that has declined. */
+  /** The sum of the backoffs of each worker that has declined. */
   private final Map<PeerId, Duration> declinedFor = new LinkedHashMap<>();
 
   private final boolean hasOwnBackoff;
@@ -76,36 +76,36 @@ final class RetryBackoff {
       limited(worker, failure, now, timeLeft);
       return;
     }
-    Duration pause = hasOwnBackoff ? Duration.ZERO : RetryPause.after(++failures, timeLeft);
+    Duration backoff = hasOwnBackoff ? Duration.ZERO : RetryDelay.after(++failures, timeLeft);
     Duration requested = failure.retryAfter();
-    Instant end = now.plus(requested == null ? pause : max(pause, requested));
+    Instant end = now.plus(requested == null ? backoff : max(backoff, requested));
     ends.put(worker, failure.rulesOutWorker() ? NEVER : end);
     if (failure.code() != FailureCode.UNREACHABLE) {
       broken.add(worker);
       if (broken.size() > 1) {
-        commonEnd = max(Collections.min(ends.values()), now.plus(pause));
+        commonEnd = max(Collections.min(ends.values()), now.plus(backoff));
       }
     }
   }
 
-  /** Pauses only the worker that hit a rate limit, since other workers may not be limited. */
+  /** Delays only the worker that hit a rate limit, since other workers may not be limited. */
   private void limited(PeerId worker, Failure failure, Instant now, Duration timeLeft) {
     limitedSince = min(limitedSince, now);
-    Duration asked = Objects.requireNonNullElse(failure.retryAfter(), RetryPause.FIRST);
+    Duration asked = Objects.requireNonNullElse(failure.retryAfter(), RetryDelay.FIRST);
     ends.put(
-        worker, now.plus(RetryPause.atLimit(asked, Duration.between(limitedSince, now), timeLeft)));
+        worker, now.plus(RetryDelay.atLimit(asked, Duration.between(limitedSince, now), timeLeft)));
   }
 
   /**
    * A worker declined the award, or could not be reached: another one may have a free slot. If the
-   * same worker keeps doing that, its pause grows to an eighth of the time that it has cost.
+   * same worker keeps doing that, its backoff grows to an eighth of the time that it has cost.
    */
   void declined(PeerId worker, Instant now, Duration timeLeft) {
-    Duration pause = DECLINED.multipliedBy(1L << Math.min(declines++, MAX_DOUBLINGS));
+    Duration backoff = DECLINED.multipliedBy(1L << Math.min(declines++, MAX_DOUBLINGS));
     Duration cost = declinedFor.getOrDefault(worker, Duration.ZERO);
-    pause = min(max(pause, cost.dividedBy(8)), max(DECLINED, timeLeft.dividedBy(2)));
-    declinedFor.put(worker, cost.plus(pause));
-    ends.merge(worker, now.plus(pause), Comparables::max);
+    backoff = min(max(backoff, cost.dividedBy(8)), max(DECLINED, timeLeft.dividedBy(2)));
+    declinedFor.put(worker, cost.plus(backoff));
+    ends.merge(worker, now.plus(backoff), Comparables::max);
     if (declines > MANY_DECLINES) {
       Duration common = Duration.ofMillis((long) (1000 * Math.pow(1.05, declines - MANY_DECLINES)));
       commonEnd = max(commonEnd, now.plus(min(common, timeLeft.dividedBy(2))));
@@ -113,32 +113,32 @@ final class RetryBackoff {
   }
 
   /** Lets every worker try at once, except those that cannot do the job. */
-  void endPauses() {
+  void endBackoffs() {
     ends.values().removeIf(NEVER::isAfter);
     commonEnd = Instant.MIN;
   }
 
   /** Whether this worker must not have the job yet. */
-  boolean isPausing(PeerId worker, Instant now) {
-    return isPausing(now) || now.isBefore(ends.getOrDefault(worker, Instant.MIN));
+  boolean isBackingOff(PeerId worker, Instant now) {
+    return isBackingOff(now) || now.isBefore(ends.getOrDefault(worker, Instant.MIN));
   }
 
   /** Whether no worker may have the job yet. */
-  boolean isPausing(Instant now) {
+  boolean isBackingOff(Instant now) {
     return now.isBefore(commonEnd);
   }
 
   /** The workers that must not have the job yet. */
-  Set<PeerId> pausing(Instant now) {
+  Set<PeerId> backingOff(Instant now) {
     return ends.entrySet().stream()
         .filter(end -> now.isBefore(end.getValue()))
         .map(Map.Entry::getKey)
         .collect(Collectors.toUnmodifiableSet());
   }
 
-  /** When the first pausing worker may try again; empty if no worker pauses. */
+  /** When the first backoff ends; empty if there is none. */
   Optional<Instant> end(Instant now) {
-    return isPausing(now)
+    return isBackingOff(now)
         ? Optional.of(commonEnd)
         : ends.values().stream().filter(now::isBefore).min(Comparator.naturalOrder());
   }

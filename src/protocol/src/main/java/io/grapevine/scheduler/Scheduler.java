@@ -81,9 +81,9 @@ public final class Scheduler {
   static final Duration MAX_IDLE_CLAIM = Duration.ofSeconds(3);
 
   /**
-   * A job that returns during a pause is claimed again this soon, in case a new worker has come.
+   * A job that returns during a backoff is claimed again this soon, in case a new worker has come.
    */
-  private static final Duration MAX_PAUSE = Duration.ofMinutes(1);
+  private static final Duration MAX_BACKOFF = Duration.ofMinutes(1);
 
   private final SchedulerConfig config;
 
@@ -213,7 +213,7 @@ public final class Scheduler {
       case SchedulerEvent.RefusalReceived(var refusal) -> dispatcher.refusalReceived(refusal, now);
       case SchedulerEvent.Disconnected(var peer) -> dispatcher.disconnected(peer);
       case SchedulerEvent.RunRequested(var job) ->
-          step(job, "the end of its pause", JobAttempts::endPauses);
+          step(job, "the end of its backoff", JobAttempts::endBackoffs);
       case CancelRequested request -> cancel(request);
       case SchedulerEvent.Recovered job -> recovered(job, null);
       case SchedulerEvent.HistoriesRead(var _, var histories) -> recover(histories);
@@ -223,7 +223,7 @@ public final class Scheduler {
       case SchedulerEvent.EffectFailed(var job, var effect, var fault) -> fault(job, effect, fault);
       case SchedulerEvent.StoodStill(var time) ->
           List.copyOf(jobs.keySet())
-              .forEach(id -> step(id, "a pause", job -> job.stoodStill(time)));
+              .forEach(id -> step(id, "a stall", job -> job.stoodStill(time)));
       case SchedulerEvent.OwnershipLost() -> loseOwnership();
       case SchedulerEvent.OwnershipRegained() -> owned = true;
       case SchedulerEvent.Drain() -> drain();
@@ -335,7 +335,7 @@ public final class Scheduler {
     if (!wantsSlot) {
       fairQueue.remove(id);
     } else {
-      queue.await(id, KindQueue.of(job.spec, job.pausing()));
+      queue.await(id, KindQueue.of(job.spec, job.backingOff()));
     }
     deadlines.set(id, job.nextDeadline());
     setIdle(job, !job.hasWorker() && !job.isOver());
@@ -357,13 +357,13 @@ public final class Scheduler {
   }
 
   /**
-   * Gives back a job that has not started in time. A job that pauses after a failure stays while a
-   * worker is in sight and memory is plentiful, because the store could only delay it for all
+   * Gives back a job that has not started in time. A job that backs off after a failure stays while
+   * a worker is in sight and memory is plentiful, because the store could only delay it for all
    * workers alike.
    */
   private void idleClaimExpired(JobAttempts job) {
     boolean stays =
-        (job.pauseLeft(effects.now()).isPositive() || job.awaitsOtherSchema())
+        (job.backoffLeft(effects.now()).isPositive() || job.awaitsOtherSchema())
             && job.isAnyWorkerPresent()
             && queue.hasRoomToSpare();
     if (!stays) {
@@ -372,9 +372,9 @@ public final class Scheduler {
   }
 
   private void giveBack(JobAttempts job) {
-    Duration pause = min(job.pauseLeft(effects.now()), MAX_PAUSE);
-    job.writeAhead.giveBack(pause);
-    if (!pause.isPositive()) {
+    Duration backoff = min(job.backoffLeft(effects.now()), MAX_BACKOFF);
+    job.writeAhead.giveBack(backoff);
+    if (!backoff.isPositive()) {
       job.writeAhead.inOrder(() -> backlog.added(job.spec));
     }
   }

@@ -101,9 +101,9 @@ public sealed interface SchedulerEffect {
    * Give up the claim on a job without a worker, which keeps its place in its lane. It is numbered
    * and answered like a {@link Write}.
    *
-   * @param pause for which no requester claims the job; may be zero
+   * @param backoff for which no requester claims the job; may be zero
    */
-  record GiveBack(long write, JobId job, Duration pause) implements SchedulerEffect {}
+  record GiveBack(long write, JobId job, Duration backoff) implements SchedulerEffect {}
 
   /** An entry is durable: notify watchers and meters. */
   record Notify(JobEvent event) implements SchedulerEffect {}

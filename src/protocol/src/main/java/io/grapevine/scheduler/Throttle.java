@@ -25,11 +25,11 @@ import java.util.Set;
  * AdaptiveRateLimit} and take turns. Other workers are not throttled: they may have no such limit,
  * and a worker that lies cannot stop them.
  *
- * <p>A pause lasts only as long as a job that was refused still waits. So cancelling the job that
+ * <p>A backoff lasts only as long as a job that was refused still waits. So cancelling the job that
  * got {@code Retry-After: 7200} lets the others of its kind try again.
  */
 final class Throttle {
-  /** How long a worker stays throttled after the end of the pause that it asked for. */
+  /** How long a worker stays throttled after the end of the backoff that it asked for. */
   private static final Duration LIMITED = Duration.ofMinutes(1);
 
   private final Map<PeerId, Report> reports = new BoundedMap<>(WorkerRegistry.MAX_WORKERS);
@@ -70,24 +70,25 @@ final class Throttle {
     Duration asked = failure.retryAfter();
     Instant until = now.plus(LIMITED).plus(Objects.requireNonNullElse(asked, Duration.ZERO));
     reports.put(attempt.worker, new Report(until, failure.detail(), now));
-    // The pause is shared, but it holds back each other worker only until that worker's own report
+    // The backoff is shared, but it holds back each other worker only until that worker's own
+    // report
     // expires.
     pace.refused(attempt, asked, other -> isLimited(other.worker, now), now);
   }
 
   /**
-   * Notes that a job has left the scheduler, and lifts the pause if it was the last refused one.
+   * Notes that a job has left the scheduler, and lifts the backoff if it was the last refused one.
    */
   void left(JobId job, Instant now) {
-    if (refused.remove(job) && refused.isEmpty() && now.isBefore(pausedUntil())) {
+    if (refused.remove(job) && refused.isEmpty() && now.isBefore(blockedUntil())) {
       reports.clear();
       pace = new AdaptiveRateLimit<>(Duration.ZERO);
     }
   }
 
-  /** The end of the latest pause; in the past if there is none. */
-  Instant pausedUntil() {
-    return pace.pausedUntil();
+  /** The end of the latest backoff; in the past if there is none. */
+  Instant blockedUntil() {
+    return pace.blockedUntil();
   }
 
   /** Whether this worker has reported a rate limit lately. */

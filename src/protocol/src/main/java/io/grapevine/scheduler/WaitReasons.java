@@ -40,7 +40,7 @@ record WaitReasons(Dispatcher dispatcher, JobQueue queue) {
     }
     return job.awaitsOtherSchema()
         ? new WaitReason(Cause.MISMATCH, List.of(), reason.refusals(), 1)
-        : new WaitReason(Cause.RETRY, List.of(), reason.refusals(), 1, job.pauseLeft(now));
+        : new WaitReason(Cause.RETRY, List.of(), reason.refusals(), 1, job.backoffLeft(now));
   }
 
   /** What the stored jobs of a lane wait for. */
@@ -50,7 +50,7 @@ record WaitReasons(Dispatcher dispatcher, JobQueue queue) {
   }
 
   private WaitReason throttled(JobSpec job, List<Refusal> limits, Instant now) {
-    Instant end = registry(job).throttle().pausedUntil();
+    Instant end = registry(job).throttle().blockedUntil();
     Duration left = end.isAfter(now) ? Duration.between(now, end) : null;
     return new WaitReason(Cause.THROTTLED, List.of(), limits, dispatcher.waiting(job), left);
   }

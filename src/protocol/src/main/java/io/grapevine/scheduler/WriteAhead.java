@@ -207,8 +207,8 @@ final class WriteAhead {
   /**
    * Returns the job to its lane in the store. Called at most once, instead of {@link #conclude}.
    */
-  void giveBack(Duration pause) {
-    barrier = effects.giveBack(spec.id(), pause);
+  void giveBack(Duration backoff) {
+    barrier = effects.giveBack(spec.id(), backoff);
     inOrder(finished);
   }
 

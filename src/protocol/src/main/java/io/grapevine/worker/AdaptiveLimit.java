@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * slots they take 1.1 s. That is 82 % more throughput, where doubling has to bring 60 %, so the
  * limit stays at eight and the next probe tries sixteen. Had the jobs encoded video, they would
  * have taken 2 s. The limit would have returned to four, and the next probe would have come only
- * after a pause that doubles with each failure.
+ * after an interval that doubles with each failure.
  *
  * <p>A probe in the wrong direction costs time, most of all at the end of a burst. So probes are
  * made only while all slots are in use and enough jobs wait for several more <em>rounds</em>. A
@@ -61,9 +61,9 @@ final class AdaptiveLimit {
   private static final Duration SETTLING = Duration.ofMillis(2_500);
 
   /** The number of rounds to wait after a failed probe. It doubles with each further failure. */
-  private static final int MIN_PAUSE = 24;
+  private static final int MIN_INTERVAL = 24;
 
-  private static final int MAX_PAUSE = 200;
+  private static final int MAX_INTERVAL = 200;
 
   /** After this long without an offer or award, waiting jobs count as a new queue. */
   private static final Duration SILENCE = Duration.ofMillis(2_500);
@@ -81,7 +81,7 @@ final class AdaptiveLimit {
   private boolean isMoreNext = true;
   private boolean hasGrown;
   private long runsUntilProbe;
-  private int pause = MIN_PAUSE;
+  private int interval = MIN_INTERVAL;
 
   private int waiting;
   private Instant heardAt = Instant.EPOCH;
@@ -281,8 +281,8 @@ final class AdaptiveLimit {
     hasGrown = isMore && isBetter;
     Sample kept = isBetter ? sample : former;
     provenSeconds = kept.seconds();
-    runsUntilProbe = isBetter ? 0 : (long) pause * kept.limit;
-    pause = isBetter ? MIN_PAUSE : Math.min(2 * pause, MAX_PAUSE);
+    runsUntilProbe = isBetter ? 0 : (long) interval * kept.limit;
+    interval = isBetter ? MIN_INTERVAL : Math.min(2 * interval, MAX_INTERVAL);
     restart(kept.limit, now);
     if (isBetter) {
       sample = kept;

@@ -22,10 +22,10 @@ final class OpenAttempt {
   static final Duration MAX_TIME_LEFT = Duration.ofDays(365);
 
   /** Shortest time between two heartbeats because of progress; a shorter run reports none. */
-  private static final Duration PROGRESS_PAUSE = Duration.ofMillis(500);
+  private static final Duration PROGRESS_INTERVAL = Duration.ofMillis(500);
 
   /** Pause between two checks whether a requester without a channel still wants the attempt. */
-  static final Duration CHECK_PAUSE = Duration.ofSeconds(3);
+  static final Duration CHECK_INTERVAL = Duration.ofSeconds(3);
 
   static final int HEARTBEATS_PER_LEASE = 3;
 
@@ -84,7 +84,7 @@ final class OpenAttempt {
   /** When the wait for the payload ends, or a heartbeat or check is due. */
   Instant nextDeadline() {
     Duration silence = isRunning() ? lease.dividedBy(HEARTBEATS_PER_LEASE) : lease;
-    Instant next = heardAt.plus(progress == null ? silence : min(silence, PROGRESS_PAUSE));
-    return isConnected ? next : heardAt.plus(CHECK_PAUSE);
+    Instant next = heardAt.plus(progress == null ? silence : min(silence, PROGRESS_INTERVAL));
+    return isConnected ? next : heardAt.plus(CHECK_INTERVAL);
   }
 }

@@ -34,10 +34,10 @@ final class UnacknowledgedResults {
   /** How long a connected requester has before its result is copied to disk. */
   static final Duration ACKNOWLEDGEMENT_WAIT = Duration.ofSeconds(1);
 
-  /** The pause after a failed write. It doubles each time, since a result can be large. */
-  private static final Duration MIN_RETRY_PAUSE = Duration.ofSeconds(2);
+  /** The interval after a failed write. It doubles each time, since a result can be large. */
+  private static final Duration MIN_RETRY_INTERVAL = Duration.ofSeconds(2);
 
-  private static final Duration MAX_RETRY_PAUSE = Duration.ofMinutes(1);
+  private static final Duration MAX_RETRY_INTERVAL = Duration.ofMinutes(1);
 
   private static final int MAX_FAILURES = 1_000;
 
@@ -69,7 +69,7 @@ final class UnacknowledgedResults {
     /** Whether a write to disk was requested, even if that write failed. */
     private boolean isCopied;
 
-    private Duration retryPause = MIN_RETRY_PAUSE;
+    private Duration retryInterval = MIN_RETRY_INTERVAL;
 
     Kept(StoredResult about, @Nullable Content content, boolean isAwaited) {
       this.about = about;
@@ -194,7 +194,9 @@ final class UnacknowledgedResults {
   private void checkLater(Kept kept) {
     Duration age = Duration.between(kept.about.since(), context.now());
     checkAt =
-        min(checkAt, context.now().plus(OpenAttempt.CHECK_PAUSE).plusSeconds(age.toSeconds() / 8));
+        min(
+            checkAt,
+            context.now().plus(OpenAttempt.CHECK_INTERVAL).plusSeconds(age.toSeconds() / 8));
   }
 
   boolean has(Assignment assignment) {
@@ -230,7 +232,7 @@ final class UnacknowledgedResults {
       }
     }
     results.putAll(newer);
-    checkAt = context.now().plus(OpenAttempt.CHECK_PAUSE);
+    checkAt = context.now().plus(OpenAttempt.CHECK_INTERVAL);
     makeRoom();
     expire();
   }
@@ -268,8 +270,8 @@ final class UnacknowledgedResults {
   void notStored(Assignment assignment) {
     Kept kept = results.get(assignment);
     if (kept != null && kept.isCopied && kept.content != null) {
-      retries.put(kept, context.now().plus(kept.retryPause));
-      kept.retryPause = min(kept.retryPause.multipliedBy(2), MAX_RETRY_PAUSE);
+      retries.put(kept, context.now().plus(kept.retryInterval));
+      kept.retryInterval = min(kept.retryInterval.multipliedBy(2), MAX_RETRY_INTERVAL);
     }
   }
 

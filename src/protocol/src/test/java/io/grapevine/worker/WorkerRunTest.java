@@ -53,7 +53,7 @@ class WorkerRunTest {
   @Test
   void progressIsSentToARequesterThatReconnects() {
     WorkerFixture fixture = WorkerFixture.running().lost(1).progress(1, 1, 10);
-    assertThat(fixture.worker.nextDeadline()).contains(START.plus(OpenAttempt.CHECK_PAUSE));
+    assertThat(fixture.worker.nextDeadline()).contains(START.plus(OpenAttempt.CHECK_INTERVAL));
     assertThat(fixture.award(1).lines()).containsExactly("confirm #1");
     assertThat(fixture.whenDue().lines()).containsExactly("heartbeat #1 at 10");
     assertThat(fixture.now).isEqualTo(START.plusMillis(500));
@@ -130,10 +130,10 @@ class WorkerRunTest {
   void workerAsksAboutAnAttemptWithoutAStreamUntilItIsCancelled() {
     WorkerFixture fixture = WorkerFixture.running().lost(1);
 
-    assertThat(fixture.after(OpenAttempt.CHECK_PAUSE).lines()).containsExactly("check #1");
-    assertThat(fixture.after(OpenAttempt.CHECK_PAUSE).lines()).containsExactly("check #1");
+    assertThat(fixture.after(OpenAttempt.CHECK_INTERVAL).lines()).containsExactly("check #1");
+    assertThat(fixture.after(OpenAttempt.CHECK_INTERVAL).lines()).containsExactly("check #1");
     assertThat(fixture.cancelled(1).lines()).containsExactly("stop #1");
-    assertThat(fixture.after(OpenAttempt.CHECK_PAUSE).lines()).isEmpty();
+    assertThat(fixture.after(OpenAttempt.CHECK_INTERVAL).lines()).isEmpty();
   }
 
   @Test
@@ -142,8 +142,8 @@ class WorkerRunTest {
         List.of(
             WorkerFixture.running().lost(1).completed(1),
             WorkerFixture.running().completed(1).lost(1))) {
-      assertThat(lost.after(OpenAttempt.CHECK_PAUSE).lines()).contains("check #1");
-      assertThat(lost.after(OpenAttempt.CHECK_PAUSE).lines()).contains("check #1");
+      assertThat(lost.after(OpenAttempt.CHECK_INTERVAL).lines()).contains("check #1");
+      assertThat(lost.after(OpenAttempt.CHECK_INTERVAL).lines()).contains("check #1");
       assertThat(lost.cancelled(1).worker.isIdle()).isTrue();
       assertThat(lost.award(1).lines()).containsExactly("decline #1 ALREADY_ENDED");
     }
@@ -159,7 +159,7 @@ class WorkerRunTest {
   @Test
   void resultOfAConnectedRequesterIsNotChecked() {
     WorkerFixture back = WorkerFixture.running().lost(1).completed(1).award(1);
-    assertThat(back.after(OpenAttempt.CHECK_PAUSE).lines()).doesNotContain("check #1");
+    assertThat(back.after(OpenAttempt.CHECK_INTERVAL).lines()).doesNotContain("check #1");
   }
 
   // Results

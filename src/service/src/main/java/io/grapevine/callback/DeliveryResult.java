@@ -10,7 +10,7 @@ sealed interface DeliveryResult {
   /**
    * Another attempt may succeed.
    *
-   * @param retryAfter the pause that the receiver has asked for; zero if it has asked for none
+   * @param retryAfter the backoff that the receiver has asked for; zero if it has asked for none
    */
   record Failed(String error, Duration retryAfter) implements DeliveryResult {
     Failed(String error) {

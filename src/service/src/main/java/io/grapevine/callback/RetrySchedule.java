@@ -8,19 +8,21 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * Exponential backoff for callbacks: the pauses are 1, 2, 4, 8 … seconds up to four hours, so the
+ * Exponential backoff for callbacks: the backoffs are 1, 2, 4, 8 … seconds up to four hours, so the
  * 30 attempts span about three days. The limit is a number of attempts and not a time, so a peer
  * that was switched off for a week still has all the attempts that it had left.
  */
 final class RetrySchedule {
   static final int MAX_ATTEMPTS = 30;
 
-  private static final Duration MAX_PAUSE = Duration.ofHours(4);
+  private static final Duration MAX_BACKOFF = Duration.ofHours(4);
 
-  /** The longest pause that a receiver can request with {@code Retry-After}. */
+  /** The longest backoff that a receiver can request with {@code Retry-After}. */
   private static final Duration MAX_RETRY_AFTER = Duration.ofDays(1);
 
-  /** A pause is up to this fraction longer, so that callbacks which failed together spread out. */
+  /**
+   * A backoff is up to this fraction longer, so that callbacks which failed together spread out.
+   */
   private static final double JITTER = 0.2;
 
   private RetrySchedule() {}
@@ -40,14 +42,14 @@ final class RetrySchedule {
         if (attempted.attempts() >= MAX_ATTEMPTS) {
           yield attempted.givenUp(error);
         }
-        Duration pause = max(pause(attempted.attempts(), random), min(asked, MAX_RETRY_AFTER));
-        yield attempted.failed(error, now.plus(pause));
+        Duration backoff = max(backoff(attempted.attempts(), random), min(asked, MAX_RETRY_AFTER));
+        yield attempted.failed(error, now.plus(backoff));
       }
     };
   }
 
-  private static Duration pause(int failures, double random) {
-    Duration usual = min(Duration.ofSeconds(1L << (failures - 1)), MAX_PAUSE);
+  private static Duration backoff(int failures, double random) {
+    Duration usual = min(Duration.ofSeconds(1L << (failures - 1)), MAX_BACKOFF);
     return usual.plusMillis((long) (usual.toMillis() * JITTER * random));
   }
 }

@@ -340,7 +340,7 @@ class EmbeddedPeerTest {
       JobId retry =
           new JobId(UUID.fromString(JsonMapper.shared().readTree(answer).get("id").asString()));
       // A retry keeps the time of its job.
-      TestSupport.makeScheduledJobsDue(service.getBean(Peer.class).storage());
+      TestSupport.makeScheduledJobsDue(service.getBean(Peer.class).backend());
       assertThat(jobs.await(retry, PATIENCE).as(Greeting.class).text()).isEqualTo("Hello, Ada");
     }
   }

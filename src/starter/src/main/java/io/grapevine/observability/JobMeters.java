@@ -309,8 +309,8 @@ public final class JobMeters implements CoordinationListener {
   }
 
   @Override
-  public void turnsSkipped(long turns) {
-    GrapevineMeter.SCHEDULE_TURNS_SKIPPED.add(registry, turns);
+  public void ticksSkipped(long ticks) {
+    GrapevineMeter.SCHEDULE_TURNS_SKIPPED.add(registry, ticks);
   }
 
   @Override

@@ -116,7 +116,7 @@ class EmbeddedConfiguration {
       ObjectProvider<DataSource> dataSources,
       EmbeddedDefaults defaults,
       OutboxProperties properties,
-      Store store,
+      Persistence persistence,
       Peer peer) {
     DataSource dataSource = dataSources.getIfUnique();
     if (dataSource == null) {
@@ -126,7 +126,7 @@ class EmbeddedConfiguration {
       return new DirectInsertion(dataSource, peer.coordination(), peer.store());
     }
 
-    String storeId = store.network().storeId();
+    String storeId = persistence.network().storeId();
     var table = new OutboxTable(dataSource, storeId);
     return new TransactionalOutbox(
         dataSource, table, properties, peer.coordination(), peer.store());
@@ -173,14 +173,14 @@ class EmbeddedConfiguration {
       Peer peer,
       PeerFactory factory,
       HandlerCatalog catalog,
-      Store store,
+      Persistence persistence,
       ApplicationContext context) {
     return factory.isRequester()
         ? new HandlerWatch(
             peer,
             newClient(context, context.getEnvironment()),
             catalog,
-            store.network(),
+            persistence.network(),
             context.getBean(ApplicationLifecycle.class))
         : null;
   }
@@ -194,7 +194,7 @@ class EmbeddedConfiguration {
   @Bean
   @ConditionalOnBooleanProperty("grapevine.test")
   TestJobs grapevineTestJobs(Peer peer) {
-    return () -> TestSupport.makeScheduledJobsDue(peer.storage());
+    return () -> TestSupport.makeScheduledJobsDue(peer.backend());
   }
 
   /** Logs the id and the addresses, which the operator needs to configure other peers. */

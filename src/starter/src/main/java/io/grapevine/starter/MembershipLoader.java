@@ -83,7 +83,7 @@ final class MembershipLoader {
       NetworkProperties properties,
       KeyPair identity,
       Path keyFile,
-      Store store,
+      Persistence persistence,
       boolean isEmbedded) {
     if (isEmbedded && properties.open()) {
       throw new StartupException(
@@ -95,10 +95,10 @@ final class MembershipLoader {
     }
     try {
       if (isEmbedded) {
-        StoredMembership.create(store.network());
+        StoredMembership.create(persistence.network());
       }
-      return properties.keyFile() == null && StoredMembership.exists(store.network())
-          ? Optional.of(StoredMembership.open(store, identity.peerId()))
+      return properties.keyFile() == null && StoredMembership.exists(persistence.network())
+          ? Optional.of(StoredMembership.open(persistence, identity.peerId()))
           : Optional.empty();
     } catch (IOException | IllegalArgumentException damaged) {
       throw new StartupException(

@@ -79,7 +79,7 @@ class ObservabilityConfiguration {
         ObjectProvider<MeterRegistry> registries,
         HandlerCatalog catalog,
         KeyPair identity,
-        Store store) {
+        Persistence persistence) {
       // An empty composite registry discards all measurements.
       MeterRegistry registry = registries.getIfUnique(CompositeMeterRegistry::new);
       return new Meters(
@@ -87,7 +87,7 @@ class ObservabilityConfiguration {
           new JobMeters(
               registry,
               identity.peerId(),
-              store.network().storeId(),
+              persistence.network().storeId(),
               catalog.concurrency().keySet()));
     }
 
@@ -110,9 +110,9 @@ class ObservabilityConfiguration {
     }
 
     @Bean
-    MeterBinder grapevineStoreMeters(Store store, Peer peer) {
+    MeterBinder grapevineStoreMeters(Persistence persistence, Peer peer) {
       return registry -> {
-        GroupWriter writer = store.database().writer();
+        GroupWriter writer = persistence.database().writer();
         STORE_COMMITS.times(
             registry, writer, it -> it.stats().groups(), it -> it.stats().commitNanos());
         STORE_WRITES.counts(registry, writer, it -> it.stats().writes());

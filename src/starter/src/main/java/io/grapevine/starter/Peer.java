@@ -13,7 +13,7 @@ import io.grapevine.network.NetworkConfig;
 import io.grapevine.network.PeerNetwork;
 import io.grapevine.network.WorkTypeDirectory;
 import io.grapevine.network.ledgersync.LedgerSync;
-import io.grapevine.storage.jobs.JobStorage;
+import io.grapevine.storage.jobs.SqlBackend;
 import io.grapevine.storage.jobs.SqlJobStore;
 import java.util.List;
 import java.util.Optional;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param schedules make jobs by the clock
  * @param http connects to the HTTP API of other peers
  * @param workTypes of this peer and of its workers
- * @param storage has the peer's jobs, queues and schedules
+ * @param backend has the peer's jobs, queues and schedules
  * @param callbacks notifies clients that their jobs have ended, if this peer is the service
  * @param ledger the outcomes of all peers
  * @param ledgerSync reads missed outcomes from other peers; absent if this one keeps no ledger
@@ -39,7 +39,7 @@ public record Peer(
     Schedules schedules,
     PeerHttp http,
     WorkTypeDirectory workTypes,
-    JobStorage storage,
+    SqlBackend backend,
     CallbackAdmission callbacks,
     OutcomeLedger ledger,
     @Nullable LedgerSync ledgerSync,
@@ -48,12 +48,12 @@ public record Peer(
 
   /** Begins to make the children of parents. */
   void startParentWatch() {
-    storage.startParentWatch(coordination.childPolicy(), limits.spool());
+    backend.startParentWatch(coordination.childPolicy(), limits.spool());
   }
 
   /** The stored jobs. */
   public SqlJobStore store() {
-    return storage.jobs();
+    return backend.jobs();
   }
 
   public Swarm host() {
@@ -81,7 +81,7 @@ public record Peer(
     callbacks.close();
     Optional.ofNullable(ledgerSync).ifPresent(LedgerSync::close);
     ledger.close();
-    storage.close();
+    backend.close();
     network.close();
   }
 }

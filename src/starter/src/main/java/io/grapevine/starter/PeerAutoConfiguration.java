@@ -90,44 +90,45 @@ public class PeerAutoConfiguration {
       NetworkAccessProperties access,
       KeyPair identity,
       IdentityProperties files,
-      Store store,
+      Persistence persistence,
       @Nullable EmbeddedDefaults embedded,
       Environment environment) {
     if (network.stack() == NetworkProperties.Stack.JVM_LIBP2P) {
       JvmLibp2pSupport.check(network, access, files.keyFile(), environment);
     }
-    return MembershipLoader.ofStore(network, identity, files.keyFile(), store, embedded != null)
+    return MembershipLoader.ofStore(
+            network, identity, files.keyFile(), persistence, embedded != null)
         .orElseGet(() -> MembershipLoader.of(network, identity, files.keyFile()));
   }
 
   @Bean
-  Store grapevineStore(
+  Persistence grapevinePersistence(
       StorageProperties properties,
       JobProperties jobs,
       List<ModuleTables> modules,
       @Nullable EmbeddedDefaults embedded) {
-    Store store =
-        Store.open(properties, jobs, modules, embedded == null ? null : embedded.storePool());
+    Persistence persistence =
+        Persistence.open(properties, jobs, modules, embedded == null ? null : embedded.storePool());
     try {
       if (embedded != null && properties.schema() == null) {
-        embedded.requireOwn(store.network());
+        embedded.requireOwn(persistence.network());
       }
       Path file =
           embedded == null ? Path.of(StorageProperties.DEFAULT_FILE) : embedded.sqliteFile();
-      if (store.isShared() && Files.exists(file) && Database.hasSqlite()) {
+      if (persistence.isShared() && Files.exists(file) && Database.hasSqlite()) {
         SqliteFile.warnIfLeftBehind(file.toAbsolutePath());
       }
-      return store;
+      return persistence;
     } catch (RuntimeException foreign) {
-      store.close();
+      persistence.close();
       throw foreign;
     }
   }
 
   /** The store closes the database, so Spring must not. */
   @Bean(destroyMethod = "")
-  Database grapevineDatabase(Store store) {
-    return store.database();
+  Database grapevineDatabase(Persistence persistence) {
+    return persistence.database();
   }
 
   /** Large payloads are spooled to the data directory, since /tmp is often a tmpfs in memory. */
@@ -140,19 +141,20 @@ public class PeerAutoConfiguration {
   }
 
   @Bean
-  PeerNames grapevinePeerNames(PeerProperties properties, KeyPair identity, Store store) {
+  PeerNames grapevinePeerNames(
+      PeerProperties properties, KeyPair identity, Persistence persistence) {
     String name = properties.name();
-    return store.names(identity.peerId(), name == null ? LocalMachine.name() : name);
+    return persistence.names(identity.peerId(), name == null ? LocalMachine.name() : name);
   }
 
   @Bean
   Peer grapevinePeer(
       PeerFactory factory,
       KeyPair identity,
-      Store store,
+      Persistence persistence,
       PeerNames names,
       PeerObservers observers) {
-    return factory.start(identity, store, names, observers);
+    return factory.start(identity, persistence, names, observers);
   }
 
   /** The peer closes this service, so Spring must not. */
@@ -194,7 +196,7 @@ public class PeerAutoConfiguration {
 
   @Bean
   Queues grapevineQueues(Peer peer) {
-    return peer.storage().queues();
+    return peer.backend().queues();
   }
 
   @Bean
@@ -227,7 +229,7 @@ public class PeerAutoConfiguration {
       IdentityProperties identity,
       PeerFactory factory,
       Peer peer,
-      Store store)
+      Persistence persistence)
       throws KeyFileException {
     List<Peer> workers = new ArrayList<>();
     List<Database> databases = new ArrayList<>();
@@ -235,7 +237,7 @@ public class PeerAutoConfiguration {
       String name = "worker-" + number;
       // The key stays, so that the worker remains the same machine to others after a restart.
       KeyPair key = KeyFile.loadOrCreate(identity.keyFile().resolveSibling(name + ".key"));
-      Store own = store.inMemory();
+      Persistence own = persistence.inMemory();
       databases.add(own.database());
       workers.add(factory.startLocalWorker(peer, key, own, name));
     }

@@ -1,7 +1,7 @@
 package io.grapevine.starter;
 
 import io.grapevine.coordination.CallbackAdmission;
-import io.grapevine.coordination.Pause;
+import io.grapevine.coordination.MachinePause;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.coordination.machine.LoadProbe;
@@ -46,7 +46,7 @@ import io.grapevine.starter.settings.PeerProperties;
 import io.grapevine.starter.settings.Role;
 import io.grapevine.starter.settings.StartupException;
 import io.grapevine.starter.settings.WorkerProperties;
-import io.grapevine.storage.jobs.JobStorage;
+import io.grapevine.storage.jobs.SqlBackend;
 import io.grapevine.storage.sql.StoreException;
 import io.grapevine.work.runner.Availability;
 import io.grapevine.work.runner.HandlerCatalog;
@@ -136,7 +136,7 @@ final class PeerFactory {
    *
    * @throws StartupException if a setting is wrong, or if the peer cannot listen
    */
-  Peer start(KeyPair identity, Store store, PeerNames names, PeerObservers observers) {
+  Peer start(KeyPair identity, Persistence persistence, PeerNames names, PeerObservers observers) {
     Set<Role> roles = EnumSet.copyOf(peer.roles());
     if (isRequester()) {
       roles.add(Role.REQUESTER);
@@ -146,19 +146,19 @@ final class PeerFactory {
     Location location =
         new Location(
             network.listen(), network.announce(), discovery(bootstrap, network.mdns()), true);
-    return start(identity, store, names, location, roles, observers);
+    return start(identity, persistence, names, location, roles, observers);
   }
 
   /** Starts a worker that listens on loopback and joins the first peer of this process. */
-  Peer startLocalWorker(Peer first, KeyPair identity, Store store, String name) {
+  Peer startLocalWorker(Peer first, KeyPair identity, Persistence persistence, String name) {
     List<Multiaddr> bootstrap =
         first.addresses().stream()
             .map(address -> address.withPeer(first.peerId().toMultihash()))
             .toList();
     return start(
         identity,
-        store,
-        store.names(identity.peerId(), name),
+        persistence,
+        persistence.names(identity.peerId(), name),
         new Location(
             List.of(Multiaddr.ofTcp(InetAddress.getLoopbackAddress(), 0)),
             List.of(),
@@ -171,7 +171,7 @@ final class PeerFactory {
   /** Starts discovery last, so that the peer can answer all protocols when it dials others. */
   private Peer start(
       KeyPair identity,
-      Store store,
+      Persistence persistence,
       PeerNames names,
       Location location,
       Set<Role> roles,
@@ -180,40 +180,40 @@ final class PeerFactory {
         worker.toConfig(
             names.own(),
             roles.contains(Role.WORKER) ? offerableTypes() : Collections.emptySortedMap());
-    JobStorage storage = openStorage(store, identity.peerId());
+    SqlBackend backend = openBackend(persistence, identity.peerId());
     boolean keepsAll = roles.contains(Role.REQUESTER) || jobs.keepAllOutcomes();
-    PeerPermissions permissions = permissions(store, identity.peerId(), location);
-    OutcomeLedger ledger = store.ledger(permissions);
+    PeerPermissions permissions = permissions(persistence, identity.peerId(), location);
+    OutcomeLedger ledger = persistence.ledger(permissions);
 
     PeerNetwork peers = listen(identity, location, observers);
     Swarm host = peers.host();
-    InstantSource clock = store.database().clock();
+    InstantSource clock = persistence.database().clock();
     var limits = new NetworkConfig(spool, jobs.allowedWorkers(), permissions, keepsAll);
     var exchange = new Libp2pJobNetwork(peers, limits, observers.network(), observers.tracing());
     HandlerRunner runner = runner(work, location, observers);
     runner.setStarting(isEmbedded && location.isFirst());
-    CallbackAdmission callbacks = callbacks(storage, host, roles);
+    CallbackAdmission callbacks = callbacks(backend, host, roles);
     PeerCoordination coordination =
         PeerCoordination.start(
             new PeerComponents(
                 exchange,
-                storage.jobs(),
+                backend.jobs(),
                 ledger,
                 catalog,
                 work,
                 runner,
-                jobs.toConfig(roles.contains(Role.REQUESTER), storage.jobs().isDurable()),
+                jobs.toConfig(roles.contains(Role.REQUESTER), backend.jobs().isDurable()),
                 observers.coordination(),
                 probe,
                 new MonotonicClock(clock),
                 new SecureRandom(),
                 Version.CURRENT,
                 names,
-                store.results(identity.peerId()),
+                persistence.results(identity.peerId()),
                 observers.tracing(),
                 callbacks));
     spool.addPeer(coordination::usesSpoolFor);
-    Schedules schedules = new Schedules(storage.schedules(), coordination, clock);
+    Schedules schedules = new Schedules(backend.schedules(), coordination, clock);
 
     LedgerSync ledgerSync =
         keepsAll
@@ -237,16 +237,16 @@ final class PeerFactory {
             exchange.http(!network.open()),
             new WorkTypeDirectory(
                 host, enabledTypes(), coordination::workers, permissions, observers.network()),
-            storage,
+            backend,
             callbacks,
             ledger,
             ledgerSync,
             limits);
     extensions.forEach(extension -> extension.install(started));
     peers.discovery().ifPresent(discovery -> discover(discovery, location, roles, observers));
-    if (store.isShared()) {
+    if (persistence.isShared()) {
       Map<PeerId, List<Multiaddr>> others =
-          store.network().meet(identity.peerId(), host.addresses());
+          persistence.network().meet(identity.peerId(), host.addresses());
       peers.discovery().ifPresent(discovery -> others.forEach(discovery::introduce));
     }
     return started;
@@ -256,10 +256,10 @@ final class PeerFactory {
    * A peer needs a lease for full rights if the store is that of an application, or if the settings
    * say so.
    */
-  private PeerPermissions permissions(Store store, PeerId self, Location location) {
+  private PeerPermissions permissions(Persistence persistence, PeerId self, Location location) {
     if (!location.isFirst()
         || (jobs.remoteTypes().isEmpty()
-            && (hasOwnNetwork || !StoredMembership.exists(store.network())))) {
+            && (hasOwnNetwork || !StoredMembership.exists(persistence.network())))) {
       return new PeerPermissions(self, membership, Set.of(), null);
     }
     return new PeerPermissions(
@@ -268,7 +268,7 @@ final class PeerFactory {
         jobs.remoteTypes(),
         () -> {
           membership.refresh();
-          return store.network().livingPeers();
+          return persistence.network().livingPeers();
         });
   }
 
@@ -292,21 +292,21 @@ final class PeerFactory {
         .toList();
   }
 
-  private JobStorage openStorage(Store store, PeerId self) {
-    JobStorage storage = store.jobs(self);
+  private SqlBackend openBackend(Persistence persistence, PeerId self) {
+    SqlBackend backend = persistence.jobs(self);
     try {
-      storage.requireOneNetwork(membership.keys().stream().map(PreSharedKey::fingerprint).toList());
+      backend.requireOneNetwork(membership.keys().stream().map(PreSharedKey::fingerprint).toList());
     } catch (StoreException foreign) {
-      storage.close(); // Its lease would keep the right peers from starting.
+      backend.close(); // Its lease would keep the right peers from starting.
       throw foreign;
     }
-    return storage;
+    return backend;
   }
 
-  private CallbackAdmission callbacks(JobStorage storage, Swarm host, Set<Role> roles) {
+  private CallbackAdmission callbacks(SqlBackend backend, Swarm host, Set<Role> roles) {
     return callbackFactory == null
         ? CallbackAdmission.NONE
-        : callbackFactory.create(storage, host, roles.contains(Role.REQUESTER));
+        : callbackFactory.create(backend, host, roles.contains(Role.REQUESTER));
   }
 
   private void discover(
@@ -386,7 +386,8 @@ final class PeerFactory {
   }
 
   private HandlerRunner runner(WorkerConfig work, Location location, PeerObservers observers) {
-    Pause pause = new Pause(location.isFirst() ? pauseFile : null, InstantSource.system());
+    MachinePause pause =
+        new MachinePause(location.isFirst() ? pauseFile : null, InstantSource.system());
     return new HandlerRunner(
         catalog,
         work.concurrency(),

@@ -73,7 +73,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
       task -> Thread.ofVirtual().name("grapevine-result").start(task);
 
   private static final int ATTEMPTS = 10;
-  private static final Duration FIRST_PAUSE = Duration.ofSeconds(20);
+  private static final Duration FIRST_DELAY = Duration.ofSeconds(20);
 
   private final Supplier<Parts> parts;
   private final Runnable beforeWaiting;
@@ -163,7 +163,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
             ? method.defaults()
             : JobOptions.DEFAULTS;
     Duration longest = Comparables.min(BackoffPolicy.MAX_DEFAULT, limits.maxTimeout());
-    BackoffPolicy usual = new BackoffPolicy(Comparables.min(FIRST_PAUSE, longest), longest);
+    BackoffPolicy usual = new BackoffPolicy(Comparables.min(FIRST_DELAY, longest), longest);
     return declared.toBuilder()
         .maxAttempts(
             requireNonNullElse(declared.maxAttempts(), Math.min(ATTEMPTS, limits.maxAttempts())))
@@ -239,23 +239,23 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
           throw new JobRejectedException(Reason.INVALID, describe(errors), null);
       case Submission.OutOfRange(String field, String detail) ->
           throw new JobRejectedException(Reason.INVALID, field + " " + detail, null);
-      case Submission.QueueFull(Duration pause) ->
+      case Submission.QueueFull(Duration delay) ->
           throw new JobRejectedException(
               Reason.OVERLOADED,
               "The queue is full. Retry later, add workers, or raise grapevine.jobs.max-waiting and"
                   + " max-waiting-size.",
-              pause);
-      case Submission.OverQuota(String detail, Duration pause) ->
-          throw new JobRejectedException(Reason.OVERLOADED, detail, pause);
-      case Submission.StorageUnavailable(var fault, Duration pause) ->
+              delay);
+      case Submission.OverQuota(String detail, Duration delay) ->
+          throw new JobRejectedException(Reason.OVERLOADED, detail, delay);
+      case Submission.StorageUnavailable(var fault, Duration delay) ->
           throw new JobRejectedException(
               Reason.UNAVAILABLE,
               fault.sentence()
                   + " The job may not have been stored. Submit it again; with an idempotency key it"
                   + " stays one job.",
-              pause);
-      case Submission.NotAccepting(String detail, Duration pause) ->
-          throw new JobRejectedException(Reason.UNAVAILABLE, detail, pause);
+              delay);
+      case Submission.NotAccepting(String detail, Duration delay) ->
+          throw new JobRejectedException(Reason.UNAVAILABLE, detail, delay);
     };
   }
 
@@ -482,7 +482,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   // Queues and schedules
 
   private Queues queues() {
-    return parts.get().peer().storage().queues();
+    return parts.get().peer().backend().queues();
   }
 
   @Override

@@ -44,12 +44,12 @@ final class StoredMembership implements MembershipStore {
     return facts.get(STATE).isPresent();
   }
 
-  static Membership open(Store store, PeerId self) throws IOException {
+  static Membership open(Persistence persistence, PeerId self) throws IOException {
     KeyPair founder =
         KeyPair.decodePrivateKey(
-            HexFormat.of().parseHex(store.network().get(FOUNDER).orElseThrow()));
+            HexFormat.of().parseHex(persistence.network().get(FOUNDER).orElseThrow()));
     return Membership.ofDelegate(
-        self, founder, new StoredMembership(store.network()), store.database().clock());
+        self, founder, new StoredMembership(persistence.network()), persistence.database().clock());
   }
 
   @Override

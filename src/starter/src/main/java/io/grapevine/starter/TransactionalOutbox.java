@@ -58,7 +58,7 @@ import org.springframework.util.function.SingletonSupplier;
  */
 final class TransactionalOutbox extends JobTransactions implements SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(TransactionalOutbox.class);
-  private static final Duration SWEEP_PAUSE = Duration.ofSeconds(1);
+  private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(1);
 
   /** A sweep leaves younger jobs to the instance that has submitted them. */
   private static final Duration HEAD_START = Duration.ofSeconds(2);
@@ -80,7 +80,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
   private final Set<JobId> relayed = ConcurrentHashMap.newKeySet();
 
   private final PeriodicTask sweeper =
-      PeriodicTask.every(SWEEP_PAUSE, "grapevine-outbox", this::sweep);
+      PeriodicTask.every(SWEEP_INTERVAL, "grapevine-outbox", this::sweep);
 
   private volatile boolean isRunning;
 

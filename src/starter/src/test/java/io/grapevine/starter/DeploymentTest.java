@@ -98,7 +98,7 @@ class DeploymentTest {
     old.close();
 
     var next = start("a", NewVersion.class);
-    TestSupport.makeScheduledJobsDue(next.getBean(Peer.class).storage());
+    TestSupport.makeScheduledJobsDue(next.getBean(Peer.class).backend());
 
     assertThat(jobs(next).await(id, PATIENCE).as(String.class)).isEqualTo("HOLIDAY");
   }

@@ -249,14 +249,14 @@ class JobCostsTest {
 
     @Bean
     @Primary
-    Store countedStore(
+    Persistence countedStore(
         @Value("${database.url}") String url,
         StorageProperties storage,
         JobProperties jobs,
         Counter counter) {
       Database database =
           Database.open(DatabaseConfig.of(url), real -> () -> counter.around(real.connect()));
-      return new Store(database, storage.toJobStore(), jobs.outcomesKept());
+      return new Persistence(database, storage.toJobStore(), jobs.outcomesKept());
     }
 
     @Bean

@@ -44,7 +44,7 @@ abstract class OutboxContract extends TransactionsContract {
     var release = new CompletableFuture<Void>();
     var _ =
         context
-            .getBean(Store.class)
+            .getBean(Persistence.class)
             .database()
             .writer()
             .submitNew(
@@ -184,7 +184,7 @@ abstract class OutboxContract extends TransactionsContract {
   }
 
   OutboxTable ownTable() {
-    return table(context.getBean(Store.class).network().storeId());
+    return table(context.getBean(Persistence.class).network().storeId());
   }
 
   private OutboxTable table(String storeId) {

@@ -113,7 +113,7 @@ abstract class TransactionsContract {
 
     assertThat(jobs.find(id)).isPresent();
     assertThat(letter(id)).isEqualTo("Dear Ada");
-    assertThat(context.getBean(Store.class).isShared()).isEqualTo(isStoreInDatabase());
+    assertThat(context.getBean(Persistence.class).isShared()).isEqualTo(isStoreInDatabase());
     awaitArrivals();
   }
 

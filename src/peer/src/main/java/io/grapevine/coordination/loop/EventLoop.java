@@ -24,8 +24,8 @@ public final class EventLoop {
   /** Longest wait, so that a wrong clock cannot stop the loop. */
   private static final Duration MAX_SLEEP = Duration.ofSeconds(1);
 
-  /** The most entries that run in one turn, before the timers are looked at. */
-  private static final int MAX_TURN = 128;
+  /** The most entries that run in one iteration, before the timers are looked at. */
+  private static final int MAX_PER_ITERATION = 128;
 
   private static final Duration MAX_STALL = Duration.ofSeconds(30);
 
@@ -57,8 +57,8 @@ public final class EventLoop {
   }
 
   /**
-   * Sets an action that runs after each turn, and at least once a second. It must be set before
-   * {@link #start}.
+   * Sets an action that runs after each iteration, and at least once a second. It must be set
+   * before {@link #start}.
    */
   public void afterEach(Runnable action) {
     afterEach = action;
@@ -125,7 +125,7 @@ public final class EventLoop {
       while ((entry = mailbox.take(sleepNanos())) != null || !mailbox.isClosed()) {
         for (int count = 1; entry != null; count++) {
           guarded(entry);
-          entry = count < MAX_TURN ? mailbox.take(0) : null;
+          entry = count < MAX_PER_ITERATION ? mailbox.take(0) : null;
         }
         callWhatIsDue();
         guarded(afterEach);

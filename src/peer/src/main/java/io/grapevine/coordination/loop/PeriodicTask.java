@@ -38,7 +38,7 @@ public final class PeriodicTask implements AutoCloseable {
    */
   private static final Set<PeriodicTask> RUNNING = ConcurrentHashMap.newKeySet();
 
-  private final Duration retryPause;
+  private final Duration retryDelay;
   private final Pass pass;
   private final Thread thread;
   private final Semaphore wakeUps = new Semaphore(0);
@@ -62,22 +62,22 @@ public final class PeriodicTask implements AutoCloseable {
    * Creates a task that does nothing before {@link #start}.
    *
    * @param name for its thread and for the log
-   * @param retryPause the pause after a pass that has thrown
+   * @param retryDelay the delay after a pass that has thrown
    */
-  public PeriodicTask(String name, Duration retryPause, Pass pass) {
-    this.retryPause = retryPause;
+  public PeriodicTask(String name, Duration retryDelay, Pass pass) {
+    this.retryDelay = retryDelay;
     this.pass = pass;
     this.thread = Thread.ofPlatform().name(name).daemon().unstarted(this::run);
   }
 
   /** Creates a task with a fixed pause between its passes. */
-  public static PeriodicTask every(Duration pause, String name, Runnable work) {
+  public static PeriodicTask every(Duration delay, String name, Runnable work) {
     return new PeriodicTask(
         name,
-        pause,
+        delay,
         () -> {
           work.run();
-          return pause;
+          return delay;
         });
   }
 
@@ -125,13 +125,13 @@ public final class PeriodicTask implements AutoCloseable {
 
   private Duration runOnce() {
     try {
-      Duration pause = pass.run();
+      Duration delay = pass.run();
       errors.set(0);
-      return pause;
+      return delay;
     } catch (Throwable failure) {
       errors.set(failure instanceof Error ? errors.get() + 1 : 0);
       report(failure);
-      return retryPause;
+      return retryDelay;
     }
   }
 

@@ -31,8 +31,8 @@ import java.util.concurrent.locks.LockSupport;
 public final class Disk {
   private static final boolean IS_WINDOWS = OperatingSystem.WINDOWS.isCurrent();
 
-  /** The longest pause between retries. The pauses double up to it, and total 1.3 seconds. */
-  private static final long MAX_PAUSE_MILLIS = 640;
+  /** The longest delay between retries. The delays double up to it, and total 1.3 seconds. */
+  private static final long MAX_DELAY_MILLIS = 640;
 
   @FunctionalInterface
   private interface FileCall<T> {
@@ -64,14 +64,14 @@ public final class Disk {
    * indexer briefly open each new file.
    */
   private static <T> T patiently(FileCall<T> call) throws IOException {
-    for (long pauseMillis = 10; ; pauseMillis *= 2) {
+    for (long delayMillis = 10; ; delayMillis *= 2) {
       try {
         return call.call();
       } catch (IOException failed) {
-        if (!mayBeInUse(failed) || pauseMillis > MAX_PAUSE_MILLIS) {
+        if (!mayBeInUse(failed) || delayMillis > MAX_DELAY_MILLIS) {
           throw failed;
         }
-        LockSupport.parkNanos(pauseMillis * 1_000_000);
+        LockSupport.parkNanos(delayMillis * 1_000_000);
       }
     }
   }

@@ -71,7 +71,7 @@ public final class Spool {
 
   private static final String DELETED = "the content was deleted, since its request or job is over";
 
-  private static final Lock TURN = new ReentrantLock(true);
+  private static final Lock YIELD_LOCK = new ReentrantLock(true);
   private static final Logger LOG = LoggerFactory.getLogger(Spool.class);
 
   private final Path folder;
@@ -162,16 +162,16 @@ public final class Spool {
    * lock lets only one of them into the run queue at a time.
    */
   @SuppressWarnings("ThreadPriorityCheck") // virtual threads are not preempted
-  public static void takeTurn() throws InterruptedIOException {
+  public static void yieldProcessor() throws InterruptedIOException {
     if (Thread.currentThread().isInterrupted()) {
       throw new InterruptedIOException("interrupted while a large content was read");
     }
     if (Thread.currentThread().isVirtual()) {
-      TURN.lock();
+      YIELD_LOCK.lock();
       try {
         Thread.yield();
       } finally {
-        TURN.unlock();
+        YIELD_LOCK.unlock();
       }
     }
   }
@@ -364,7 +364,7 @@ public final class Spool {
     /** Each read postpones the file's deletion, and fails once it is deleted. */
     @Override
     public byte[] read(long position) throws IOException {
-      takeTurn();
+      yieldProcessor();
       idleSweeps.set(0);
       if (!entries.contains(this)) {
         throw new IOException(DELETED);

@@ -69,11 +69,11 @@ public interface CoordinationListener {
   /** The worker of this peer has sent a bid. */
   default void bidSent() {}
 
-  /** Turns of a schedule have made no job. Called on the thread of the schedules. */
-  default void turnsSkipped(long turns) {}
+  /** Ticks of a schedule have made no job. Called on the thread of the schedules. */
+  default void ticksSkipped(long ticks) {}
 
   /**
-   * So many schedules in the store have skipped their last two turns. Called about once a second,
+   * So many schedules in the store have skipped their last two ticks. Called about once a second,
    * on the thread of the schedules.
    */
   default void stuckSchedulesCounted(int schedules) {}

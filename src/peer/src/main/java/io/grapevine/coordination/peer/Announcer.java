@@ -21,11 +21,11 @@ import java.util.function.Supplier;
  * Announcement#interval}, and within a second after a change of the work types.
  */
 final class Announcer implements DeadlineListener {
-  private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
+  private static final Duration FIRST_INTERVAL = Duration.ofSeconds(1);
 
   private final Supplier<Announcement> announcement;
   private final Consumer<Announcement> audience;
-  private Duration pause = FIRST_PAUSE;
+  private Duration interval = FIRST_INTERVAL;
   private Instant due;
   private Instant announcedAt;
   private boolean isInLargeNetwork;
@@ -49,7 +49,7 @@ final class Announcer implements DeadlineListener {
     if (isInLargeNetwork) {
       return;
     }
-    Instant soon = now.plus(FIRST_PAUSE);
+    Instant soon = now.plus(FIRST_INTERVAL);
     due = min(soon, due);
     next = min(soon, next);
   }
@@ -66,10 +66,10 @@ final class Announcer implements DeadlineListener {
     // The interval may have shrunk with the network.
     due = min(due, announcedAt.plus(latest.interval().multipliedBy(2)));
     if (!now.isBefore(due)) {
-      pause = isInLargeNetwork ? jittered(latest, now) : min(pause, latest.interval());
+      interval = isInLargeNetwork ? jittered(latest, now) : min(interval, latest.interval());
       announcedAt = now;
-      due = now.plus(pause);
-      pause = pause.multipliedBy(2);
+      due = now.plus(interval);
+      interval = interval.multipliedBy(2);
       announce(latest);
     } else if (!latest.workTypes().equals(workTypes) || !latest.obstacles().equals(obstacles)) {
       announce(latest);

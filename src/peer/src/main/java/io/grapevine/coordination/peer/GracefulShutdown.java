@@ -100,7 +100,7 @@ final class GracefulShutdown {
     }
   }
 
-  /** Ends the wait if no work is left. Called on the loop thread after each turn. */
+  /** Ends the wait if no work is left. Called on the loop thread after each iteration. */
   void checkIdle() {
     if (started.get()
         && scheduler.load().unfinished() == 0

@@ -177,7 +177,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   }
 
   private void afterEach() {
-    scheduler.endTurn();
+    scheduler.endIteration();
     if (scheduler.load().unfinished() == 0 && worker.isIdle()) {
       // The clock stands still during a suspend. Without this, new jobs would get stale timestamps.
       clock.catchUp();

@@ -343,7 +343,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
     return loop.post(
             EventPriority.COMMANDS,
             () -> {
-              endTurn();
+              endIteration();
               answer.complete(question.get());
             })
         ? answer.completeOnTimeout(Optional.empty(), ANSWER_MILLIS, TimeUnit.MILLISECONDS).join()
@@ -381,8 +381,8 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
     }
   }
 
-  /** Ends a turn of the loop with one dispatch for all its events. */
-  void endTurn() {
+  /** Ends an iteration of the loop with one dispatch for all its events. */
+  void endIteration() {
     noticeStall();
     while (isDispatchDue || !next.isEmpty()) {
       handle(new SchedulerEvent.DeadlineReached());

@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The schedules of a store, and the task that turns their ticks into jobs.
+ * The schedules of a store, and the task that makes a job at each tick.
  *
  * <p>A tick is one transaction, which moves the schedule's next time on only if no other requester
  * has, and stores the job. So a tick makes one job at most, with any number of requesters and
@@ -66,7 +66,7 @@ public final class Schedules implements ScheduleService, AutoCloseable {
   /** The ticks of a damaged schedule are unknown, so it is reported at this interval. */
   private static final Duration DAMAGED_INTERVAL = Duration.ofMinutes(1);
 
-  /** Of the turns that were missed in one outage, so many are counted. */
+  /** Of the ticks that were missed in one outage, so many are counted. */
   private static final int MAX_MISSED = 1_000;
 
   private static final String MISSED =
@@ -227,7 +227,7 @@ public final class Schedules implements ScheduleService, AutoCloseable {
     long skipped = job == null ? due : due - 1;
     Schedule.Skips skips =
         skipped == 0 ? null : new Schedule.Skips(skipped, now, reason.orElse(MISSED));
-    if (!store.advance(schedule, new ScheduleStore.Turn(now, next(schedule, now), job, skips))) {
+    if (!store.advance(schedule, new ScheduleStore.Tick(now, next(schedule, now), job, skips))) {
       return;
     }
     if (job != null) {
@@ -235,7 +235,7 @@ public final class Schedules implements ScheduleService, AutoCloseable {
     } else if (due > 0
         && schedule.lastJob() != null
         && schedule.lastStatus() == JobStatus.SCHEDULED) {
-      // Its pause before a retry may be far longer than the time between two turns.
+      // Its backoff before a retry may be far longer than the time between two ticks.
       peer.runNow(schedule.lastJob());
     }
     if (skips != null) {
@@ -247,7 +247,7 @@ public final class Schedules implements ScheduleService, AutoCloseable {
               schedule.id().name(),
               schedule.id().client(),
               skips.reason());
-      peer.listeners().notifyEach(each -> each.turnsSkipped(skipped));
+      peer.listeners().notifyEach(each -> each.ticksSkipped(skipped));
     }
   }
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * is not held against them. The idea is the local health awareness of Lifeguard (Dadgar, Phillips
  * and Currey, 2018).
  *
- * <p>A process is deaf while it is frozen, which shows as a gap between two turns of the event
+ * <p>A process is deaf while it is frozen, which shows as a gap between two iterations of the event
  * loop. It is also deaf while it lacks processor time, because each message passes several virtual
  * threads, and those wait in one run queue with all requests of clients. The loop has a platform
  * thread, so its timers would still fire. Jobs would then fail over from healthy workers, and their

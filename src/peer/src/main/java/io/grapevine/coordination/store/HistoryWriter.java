@@ -55,7 +55,7 @@ public final class HistoryWriter {
 
   /** Returns a job to the store. */
   public void giveBack(SchedulerEffect.GiveBack it) {
-    answer(it.job(), List.of(it.write()), attempt(() -> store.giveBack(it.job(), it.pause())));
+    answer(it.job(), List.of(it.write()), attempt(() -> store.giveBack(it.job(), it.backoff())));
   }
 
   private void answer(JobId job, List<Long> writes, CompletableFuture<Void> written) {

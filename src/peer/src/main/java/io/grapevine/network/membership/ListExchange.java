@@ -25,7 +25,7 @@ final class ListExchange {
   private static final Logger LOG = LoggerFactory.getLogger(ListExchange.class);
   private static final int STREAMS_PER_PEER = 2;
   private static final Duration LIMIT = Duration.ofSeconds(10);
-  private static final Duration PAUSE = Duration.ofSeconds(2);
+  private static final Duration INTERVAL = Duration.ofSeconds(2);
 
   private final Host host;
   private final Membership membership;
@@ -60,7 +60,7 @@ final class ListExchange {
         while (host.isConnected(peer)
             && host.peerStore().protocols(peer).contains(PROTOCOL)
             && !ask(peer)) {
-          Thread.sleep(PAUSE);
+          Thread.sleep(INTERVAL);
         }
       } while (!running.remove(peer, false));
     } catch (InterruptedException stopped) {

@@ -57,7 +57,7 @@ final class Claims implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Claims.class);
 
   private static final Duration COMPARISON_INTERVAL = Duration.ofMinutes(1);
-  private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
   /** The most jobs that are taken over in one transaction. */
   private static final int MAX_TAKE_OVER = 200;
@@ -69,7 +69,7 @@ final class Claims implements AutoCloseable {
   private final SqlQueues queues;
   private final InstantSource clock;
   private final BiFunction<JobId, JobTables.Fault, List<JobEvent>> endDamaged;
-  private final PeriodicTask task = new PeriodicTask("store-claims", RETRY_PAUSE, this::work);
+  private final PeriodicTask task = new PeriodicTask("store-claims", RETRY_DELAY, this::work);
 
   /** The claimed jobs, including those whose submission is still being written. */
   private final Map<JobId, UnfinishedJob> jobs = new ConcurrentHashMap<>();
@@ -235,7 +235,7 @@ final class Claims implements AutoCloseable {
 
   /** A transaction that has failed may have been committed, and the comparison finds its rows. */
   private void compareAfterFailure() {
-    compareAt = System.nanoTime() + RETRY_PAUSE.toNanos();
+    compareAt = System.nanoTime() + RETRY_DELAY.toNanos();
     task.wake();
   }
 

@@ -422,7 +422,7 @@ final class JobTables {
   /** Writes the history of a claimed job, and with it the outcome or the return to the store. */
   void update(WriteBatch batch, UnfinishedJob.Change change) throws SQLException {
     Job job = change.job();
-    Duration pause = change.pause();
+    Duration backoff = change.backoff();
     List<@Nullable Object> values = new ArrayList<>();
     String statement = "record_history";
     if (job.finishedAt() != null) {
@@ -441,13 +441,13 @@ final class JobTables {
           self.toString(),
           Columns.nanos(clock.instant()),
           null);
-    } else if (pause != null) {
+    } else if (backoff != null) {
       statement = "give_back";
-      // The pause is rebased on the store's clock, since that of the scheduler stops while the
+      // The backoff is rebased on the store's clock, since that of the scheduler stops while the
       // machine sleeps.
-      boolean waits = pause.isPositive() || job.status() == JobStatus.SCHEDULED;
+      boolean waits = backoff.isPositive() || job.status() == JobStatus.SCHEDULED;
       values.add((waits ? Reason.TIME : Reason.WORKER).name());
-      values.add(waits ? Columns.nanos(clock.instant().plus(pause)) : null);
+      values.add(waits ? Columns.nanos(clock.instant().plus(backoff)) : null);
     } else {
       values.add(change.starts());
     }

@@ -109,7 +109,7 @@ final class Lease implements AutoCloseable {
     write(batch -> epoch = owners.register(batch, false));
   }
 
-  /** See {@link JobStorage#requireOneNetwork}. */
+  /** See {@link SqlBackend#requireOneNetwork}. */
   void requireOneNetwork(List<String> networkKeys) {
     write(batch -> owners.recordNetwork(batch, networkKeys));
     List<String> strangers = owners.inOtherNetworks(database.reads(), networkKeys);

@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.core.RowMapper;
 
 /**
- * One turn of a job that waits for its children: it checks the list, makes some children, counts
+ * One step of a job that waits for its children: it checks the list, makes some children, counts
  * those that have ended, and in the end joins their results. {@code docs/develop/children.md} has
  * the design.
  *
@@ -79,14 +79,14 @@ final class Parent {
   /** What all parents of one requester use. */
   record Context(
       PeerId self,
-      JobStorage storage,
+      SqlBackend backend,
       JobTables tables,
       SqlJobTrees trees,
       ChildPolicy policy,
       Spool spool,
       InstantSource clock) {
     Database database() {
-      return storage.database();
+      return backend.database();
     }
 
     /** Runs statements with the planner settings of the writer, and waits for their commit. */
@@ -108,7 +108,7 @@ final class Parent {
   /** A child whose end the parent has not counted yet. */
   private record Uncounted(JobId job, JobStatus outcome, long bytes, int place) {}
 
-  /** The parent's row has changed since it was read, so the turn has to begin anew. */
+  /** The parent's row has changed since it was read, so the step has to begin anew. */
   static final class OvertakenException extends RuntimeException {}
 
   private static final class RefusedException extends RuntimeException {
@@ -145,12 +145,12 @@ final class Parent {
     this.wakeAt = context.clock().instant();
   }
 
-  static void takeTurn(Context context, JobId id) throws IOException {
+  static void takeStep(Context context, JobId id) throws IOException {
     for (Row row : context.trees().query("load_parent", Parent::row, (Object) Columns.id(id))) {
       if (row.isDeleted()) {
         context
             .call(batch -> deleteChildren(context, id, batch))
-            .forEach(context.storage().cache::remove);
+            .forEach(context.backend().cache::remove);
       } else if (row.isWaiting()) {
         JobTables tables = context.tables();
         var stored =
@@ -160,7 +160,7 @@ final class Parent {
                         tables.sql("load_jobs"),
                         tables::claimed,
                         context.database().dialect().anyOf(List.of(id))));
-        new Parent(context, row, JobTables.load(stored.getFirst())).takeTurn();
+        new Parent(context, row, JobTables.load(stored.getFirst())).takeStep();
       }
     }
   }
@@ -177,7 +177,7 @@ final class Parent {
         QueueWatch.time(row, "expires_at"));
   }
 
-  private void takeTurn() throws IOException {
+  private void takeStep() throws IOException {
     try {
       advance();
     } catch (RefusedException refused) {
@@ -193,7 +193,7 @@ final class Parent {
     }
   }
 
-  /** Drops the step that has failed. The next turn cancels the children. */
+  /** Drops the step that has failed. The next step cancels the children. */
   private void stopInstead(Failure failure) {
     writes.clear();
     children.clear();
@@ -260,7 +260,7 @@ final class Parent {
     version++;
     committed = next;
     children.forEach(
-        child -> context.storage().stored(child.spec(), child.spec().needsPromotion()));
+        child -> context.backend().stored(child.spec(), child.spec().needsPromotion()));
     context.policy().stored(List.copyOf(children));
     writes.clear();
     children.clear();
@@ -361,7 +361,7 @@ final class Parent {
         batch -> {
           batch.beforeRows(
               first -> first.execute(sql("claim_parent"), context.self().toString(), id()));
-          context.storage().jobs().update(batch, change);
+          context.backend().jobs().update(batch, change);
         });
     commit();
     var _ = job.written(change);
@@ -458,7 +458,7 @@ final class Parent {
       throw new Spool.FullException(child.payload().size(), null);
     }
     JobEvent.Submitted entry = context.policy().entry(spec, child);
-    SqlJobStore jobs = context.storage().jobs();
+    SqlJobStore jobs = context.backend().jobs();
     JobTables.NewJob stored = jobs.unclaimed(entry, jobs.keep(child.payload()), null);
     writes.add(batch -> tables.insert(batch, stored, _ -> {}));
     children.add(entry);
@@ -482,7 +482,7 @@ final class Parent {
       }
       state.cancelledUpTo = end;
       commit();
-      context.storage().wake();
+      context.backend().wake();
     }
     return end < state.lastPlace();
   }
@@ -569,7 +569,7 @@ final class Parent {
           joined.add(child.result().get());
         }
       }
-      return context.storage().jobs().keep(joined.finish(arguments));
+      return context.backend().jobs().keep(joined.finish(arguments));
     }
   }
 
@@ -618,8 +618,8 @@ final class Parent {
     wakeAt = null;
     writes.add(batch -> batch.afterRows(last -> last.execute(sql("add_size"), state.bytes, id())));
     record(new JobEvent.Concluded(spec.id(), context.clock().instant(), outcome), kept);
-    context.storage().concluded(job.job());
-    context.storage().announce(spec.id());
+    context.backend().concluded(job.job());
+    context.backend().announce(spec.id());
     context
         .policy()
         .ended(

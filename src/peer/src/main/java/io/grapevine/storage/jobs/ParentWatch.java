@@ -30,10 +30,10 @@ final class ParentWatch implements AutoCloseable {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final int MAX_AT_ONCE = 4;
 
-  /** The pause between two turns of one parent, in which the ends of its children gather. */
-  private static final Duration TURN_PAUSE = Duration.ofMillis(20);
+  /** The delay between two steps of one parent, in which the ends of its children gather. */
+  private static final Duration STEP_DELAY = Duration.ofMillis(20);
 
-  private static final Duration RETRY_PAUSE = Duration.ofSeconds(2);
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(2);
 
   private final Parent.Context context;
   private final PeriodicTask task = PeriodicTask.every(INTERVAL, "store-parents", this::look);
@@ -41,10 +41,10 @@ final class ParentWatch implements AutoCloseable {
       Executors.newFixedThreadPool(
           MAX_AT_ONCE, Thread.ofPlatform().name("store-parent-", 1).daemon().factory());
 
-  /** The parents that have a turn, wait for one, or pause after one. */
+  /** The parents that take a step, wait for one, or rest after one. */
   private final Set<JobId> busy = ConcurrentHashMap.newKeySet();
 
-  /** The parents whose latest turn has failed, which was logged. */
+  /** The parents whose latest step has failed, which was logged. */
   private final Set<JobId> failing = ConcurrentHashMap.newKeySet();
 
   ParentWatch(Parent.Context context) {
@@ -90,25 +90,25 @@ final class ParentWatch implements AutoCloseable {
                 self,
                 millis)) {
       if (!task.isClosed() && busy.add(parent)) {
-        threads.execute(() -> takeTurn(parent));
+        threads.execute(() -> takeStep(parent));
       }
     }
   }
 
-  private void takeTurn(JobId parent) {
-    Duration pause = RETRY_PAUSE;
+  private void takeStep(JobId parent) {
+    Duration delay = RETRY_DELAY;
     try {
-      Parent.takeTurn(context, parent);
+      Parent.takeStep(context, parent);
       failing.remove(parent);
-      pause = TURN_PAUSE;
+      delay = STEP_DELAY;
     } catch (Parent.OvertakenException _) {
-      pause = TURN_PAUSE;
+      delay = STEP_DELAY;
     } catch (IOException | RuntimeException failure) {
       if (failing.add(parent) && !task.isClosed()) {
         LOG.warn("Job {} cannot go on with its children now, and keeps trying", parent, failure);
       }
       // It goes behind the others, which may be the deletions that make room for it.
-      long again = Columns.nanos(context.clock().instant().plus(pause));
+      long again = Columns.nanos(context.clock().instant().plus(delay));
       var _ =
           context
               .database()
@@ -120,7 +120,7 @@ final class ParentWatch implements AutoCloseable {
                           again,
                           context.database().dialect().anyOf(List.of(parent))));
     } finally {
-      CompletableFuture.delayedExecutor(pause.toMillis(), TimeUnit.MILLISECONDS)
+      CompletableFuture.delayedExecutor(delay.toMillis(), TimeUnit.MILLISECONDS)
           .execute(
               () -> {
                 busy.remove(parent);

@@ -38,7 +38,7 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
   private static final Duration MAX_INTERVAL = Duration.ofMinutes(1);
 
   /** The pause between counts, as a multiple of the time that the last one took. */
-  private static final int PAUSE_FACTOR = 20;
+  private static final int INTERVAL_FACTOR = 20;
 
   /** While a count takes less than this, operators get a fresh one. */
   private static final Duration QUICK = Duration.ofMillis(100);
@@ -116,7 +116,7 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
     synchronized (counting) {
       countTook = recount();
     }
-    return min(MAX_INTERVAL, max(MIN_INTERVAL, countTook.multipliedBy(PAUSE_FACTOR)));
+    return min(MAX_INTERVAL, max(MIN_INTERVAL, countTook.multipliedBy(INTERVAL_FACTOR)));
   }
 
   /** The jobs of each type, without its rules. Waits for the store. */

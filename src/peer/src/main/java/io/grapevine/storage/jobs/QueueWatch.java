@@ -48,10 +48,10 @@ final class QueueWatch implements AutoCloseable {
   private static final Duration MAX_SLEEP = Duration.ofSeconds(1);
 
   /** The pause between two steps of a long task, which leaves room for other work. */
-  private static final Duration STEP_PAUSE = Duration.ofMillis(2);
+  private static final Duration STEP_DELAY = Duration.ofMillis(2);
 
   /** The pause when what is due cannot be done, because another transaction has locked its rows. */
-  private static final Duration LOCKED_PAUSE = Duration.ofMillis(100);
+  private static final Duration LOCKED_DELAY = Duration.ofMillis(100);
 
   /** Scans of the lanes take at most one part of the time in so many. */
   private static final int SCAN_PARTS = 5;
@@ -186,11 +186,11 @@ final class QueueWatch implements AutoCloseable {
         min(now.plus(min(rulesIn, scan(owner))), min(look.nextDueAt(), look.nextExpiry()));
     boolean isLocked =
         look.equals(exhausted)
-            && min(look.nextDueAt(), look.nextExpiry()).isBefore(now.minus(LOCKED_PAUSE));
+            && min(look.nextDueAt(), look.nextExpiry()).isBefore(now.minus(LOCKED_DELAY));
     exhausted = hasMore ? null : look;
     return hasMore
-        ? STEP_PAUSE
-        : max(isLocked ? LOCKED_PAUSE : STEP_PAUSE, Duration.between(clock.instant(), next));
+        ? STEP_DELAY
+        : max(isLocked ? LOCKED_DELAY : STEP_DELAY, Duration.between(clock.instant(), next));
   }
 
   private boolean promote() {

@@ -97,7 +97,7 @@ public final class SqlJobStore implements JobStore {
    */
   private final Map<String, CompletableFuture<Void>> keys = new ConcurrentHashMap<>();
 
-  final JobStorage storage;
+  final SqlBackend backend;
   private final Database database;
   private final GroupWriter writer;
   private final LargeContents contents;
@@ -105,19 +105,19 @@ public final class SqlJobStore implements JobStore {
   private final Claims claims;
   private final JobCache cache;
 
-  SqlJobStore(JobStorage storage) {
-    this.storage = storage;
-    this.database = storage.database();
+  SqlJobStore(SqlBackend backend) {
+    this.backend = backend;
+    this.database = backend.database();
     this.writer = database.writer();
     this.contents = database.contents();
-    this.tables = storage.tables;
-    this.claims = storage.claims;
-    this.cache = storage.cache;
+    this.tables = backend.tables;
+    this.claims = backend.claims;
+    this.cache = backend.cache;
   }
 
   @Override
   public JobTrees trees() {
-    return storage.trees;
+    return backend.trees;
   }
 
   @Override
@@ -176,7 +176,7 @@ public final class SqlJobStore implements JobStore {
                 Set<JobId> answers = Set.copyOf(ids);
                 events.stream()
                     .filter(event -> answers.contains(event.job()))
-                    .forEach(event -> storage.stored(event.spec(), event.spec().needsPromotion()));
+                    .forEach(event -> backend.stored(event.spec(), event.spec().needsPromotion()));
               } else if (!(cause(failure) instanceof KeyTakenException)) {
                 throw accessException(failure);
               }
@@ -212,7 +212,7 @@ public final class SqlJobStore implements JobStore {
 
   private void arrived(NewJob row) {
     JobOptions options = row.job().spec().options();
-    storage.stored(
+    backend.stored(
         row.job().spec(),
         row.key() != null || options.uniqueKey() != null || row.job().spec().needsPromotion());
   }
@@ -304,8 +304,8 @@ public final class SqlJobStore implements JobStore {
         .thenApply(
             id -> {
               if (id.equals(Optional.of(job.id()))) {
-                storage.waits(job.needsPromotion());
-                storage.announce(job.id());
+                backend.waits(job.needsPromotion());
+                backend.announce(job.id());
               }
               return id;
             });
@@ -333,7 +333,7 @@ public final class SqlJobStore implements JobStore {
                 throw accessException(failure);
               }
               if (job.id().equals(answer.get())) {
-                storage.counts.changed(job, 1);
+                backend.counts.changed(job, 1);
               }
               return Optional.ofNullable(answer.get());
             });
@@ -350,17 +350,17 @@ public final class SqlJobStore implements JobStore {
           }
         };
     StoreFailures.await(writer.submit(write), CANCEL_LIMIT);
-    storage.wake();
+    backend.wake();
   }
 
   @Override
   public void makeDue(JobId id) {
-    long now = Columns.nanos(storage.clock.instant());
+    long now = Columns.nanos(backend.clock.instant());
     StoreFailures.await(
         writer.submit(batch -> batch.add(tables.sql("make_due"), now, now, Columns.id(id), now)),
         WRITE_LIMIT);
-    database.notifications().publish(JobStorage.DUE_HINT + id);
-    storage.wake();
+    database.notifications().publish(SqlBackend.DUE_HINT + id);
+    backend.wake();
   }
 
   @Override
@@ -368,7 +368,7 @@ public final class SqlJobStore implements JobStore {
     GroupWriter.Call<List<JobId>> deletion =
         batch -> {
           // A job that has just ended stays until those behind it have heard of that.
-          var _ = new Promotion(batch, tables, database.dialect(), storage.clock.instant()).run();
+          var _ = new Promotion(batch, tables, database.dialect(), backend.clock.instant()).run();
           return tables.delete(
               batch,
               batch.query(
@@ -377,9 +377,9 @@ public final class SqlJobStore implements JobStore {
     List<JobId> deleted = StoreFailures.join(writer.call(deletion));
     for (JobId id : deleted) {
       cache.remove(id);
-      database.notifications().publish(JobStorage.DELETED_HINT + id);
+      database.notifications().publish(SqlBackend.DELETED_HINT + id);
     }
-    storage.wake();
+    backend.wake();
     return Set.copyOf(deleted);
   }
 
@@ -399,8 +399,8 @@ public final class SqlJobStore implements JobStore {
   }
 
   @Override
-  public CompletableFuture<Void> giveBack(JobId id, Duration pause) {
-    return change(id, job -> job.giveBack(pause));
+  public CompletableFuture<Void> giveBack(JobId id, Duration backoff) {
+    return change(id, job -> job.giveBack(backoff));
   }
 
   @Override
@@ -456,10 +456,10 @@ public final class SqlJobStore implements JobStore {
   void update(WriteBatch batch, Change change) throws SQLException {
     tables.update(batch, change);
     if (change.job().status().isFinal()) {
-      storage.queue.concluding(batch);
+      backend.queue.concluding(batch);
       if (change.job().spec().options().callback() != null) {
-        storage.callbacks.insert(
-            batch, change.job().spec(), CallbackStatus.dueAt(storage.clock.instant()));
+        backend.callbacks.insert(
+            batch, change.job().spec(), CallbackStatus.dueAt(backend.clock.instant()));
       }
     }
   }
@@ -482,9 +482,9 @@ public final class SqlJobStore implements JobStore {
         throw new StoreAccessException(
             "an earlier entry of job " + job.job().id() + " could not be stored");
       }
-      storage.lease.fence(batch);
+      backend.lease.fence(batch);
       isAwardRefused =
-          wanted.starts() > 0 && !storage.queues.tryStart(batch, wanted.job().spec().type());
+          wanted.starts() > 0 && !backend.queues.tryStart(batch, wanted.job().spec().type());
       change = isAwardRefused ? job.changeBeforeAward() : wanted;
     }
 
@@ -509,22 +509,22 @@ public final class SqlJobStore implements JobStore {
     if (change.job().status().isFinal()) {
       cache.addFinished(job.withoutPayload(), change.result());
       claims.remove(id, job);
-      storage.concluded(change.job());
+      backend.concluded(change.job());
     } else if (change.job().isParent()) {
       claims.remove(id, job);
-      storage.wakeParent(id);
-    } else if (change.pause() != null) {
+      backend.wakeParent(id);
+    } else if (change.backoff() != null) {
       claims.remove(id, job);
-      if (change.pause().isZero()) {
+      if (change.backoff().isZero()) {
         claims.cursors().rewind(Lanes.of(change.job().spec()));
       }
-      storage.waits(change.pause().isPositive() || change.job().status() == JobStatus.SCHEDULED);
+      backend.waits(change.backoff().isPositive() || change.job().status() == JobStatus.SCHEDULED);
     }
-    storage.announce(id);
+    backend.announce(id);
     waiting.forEach(done -> done.complete(null));
     if (write.isAwardRefused) {
       job.failed().forEach(done -> done.completeExceptionally(new AwardRefusedException()));
-      storage.queue.wake();
+      backend.queue.wake();
     } else {
       job.endWrite();
       writeSoon(job);
@@ -549,7 +549,7 @@ public final class SqlJobStore implements JobStore {
             use ->
                 new Job(
                     request.apply(use.job()),
-                    storage.self,
+                    backend.self,
                     use.submittedAt(),
                     requireNonNull(use.outcome()),
                     List.of(),
@@ -566,17 +566,17 @@ public final class SqlJobStore implements JobStore {
 
   @Override
   public SharedStore shared() {
-    return storage.shared;
+    return backend.shared;
   }
 
   @Override
   public List<JobId> open() {
-    return read(() -> tables.open(!storage.isShared()));
+    return read(() -> tables.open(!backend.isShared()));
   }
 
   @Override
   public StoredQueue queue() {
-    return storage.counts;
+    return backend.counts;
   }
 
   @Override
@@ -608,8 +608,8 @@ public final class SqlJobStore implements JobStore {
 
   @Override
   public long bytesStoredBy(String client) {
-    return storage.counts.size(client).bytes()
-        + read(() -> storage.retention.bytesSparedFor(client));
+    return backend.counts.size(client).bytes()
+        + read(() -> backend.retention.bytesSparedFor(client));
   }
 
   @Override
@@ -643,7 +643,7 @@ public final class SqlJobStore implements JobStore {
       return Optional.empty();
     }
     return job.status().isFinal()
-        ? storage.callbacks.status(job.id())
+        ? backend.callbacks.status(job.id())
         : Optional.of(CallbackStatus.WAITING);
   }
 
@@ -678,7 +678,7 @@ public final class SqlJobStore implements JobStore {
         id ->
             read(() -> tables.findAll(List.of(id))).values().stream()
                 .filter(job -> job.status().isFinal())
-                .forEach(storage::concluded));
+                .forEach(backend::concluded));
   }
 
   /**
@@ -686,10 +686,10 @@ public final class SqlJobStore implements JobStore {
    * award.
    */
   List<JobEvent> endDamaged(JobId id, JobTables.Fault fault) {
-    Instant now = storage.clock.instant();
+    Instant now = backend.clock.instant();
     Write end =
         batch -> {
-          storage.lease.fence(batch);
+          backend.lease.fence(batch);
           tables.markDamaged(batch, id, fault, now);
         };
     StoreFailures.await(writer.submit(end), WRITE_LIMIT);
@@ -700,10 +700,10 @@ public final class SqlJobStore implements JobStore {
             StoreFailures.await(
                 writer.submit(
                     batch ->
-                        storage.callbacks.insert(batch, job.spec(), CallbackStatus.dueAt(now))),
+                        backend.callbacks.insert(batch, job.spec(), CallbackStatus.dueAt(now))),
                 WRITE_LIMIT);
           }
-          storage.concluded(job);
+          backend.concluded(job);
         });
     return failed.isPresent() ? history(id) : List.of();
   }
@@ -711,7 +711,7 @@ public final class SqlJobStore implements JobStore {
   @Override
   public Health health() {
     Health health = writer.health();
-    return health.works() && storage.lease.isLost()
+    return health.works() && backend.lease.isLost()
         ? new Health(
             StoreFault.UNAVAILABLE,
             "this requester has lost its lease: it was silent for too long, or another process"
@@ -721,7 +721,7 @@ public final class SqlJobStore implements JobStore {
 
   @Override
   public Queues.Defaults defaultsOf(WorkType type) {
-    return storage.queues.defaultsOf(type);
+    return backend.queues.defaultsOf(type);
   }
 
   @Override
@@ -741,11 +741,11 @@ public final class SqlJobStore implements JobStore {
 
   @Override
   public void own(Ownership ownership) {
-    storage.start(ownership);
+    backend.start(ownership);
   }
 
   @Override
   public void close() {
-    storage.close();
+    backend.close();
   }
 }

@@ -32,12 +32,12 @@ final class SqlScheduleStore implements ScheduleStore {
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
 
   private final Database database;
-  private final JobStorage storage;
+  private final SqlBackend backend;
   private final Statements sql;
 
-  SqlScheduleStore(JobStorage storage) {
-    this.database = storage.database();
-    this.storage = storage;
+  SqlScheduleStore(SqlBackend backend) {
+    this.database = backend.database();
+    this.backend = backend;
     this.sql = new Statements(SqlScheduleStore.class, "schedules.sql", database.dialect());
   }
 
@@ -76,7 +76,7 @@ final class SqlScheduleStore implements ScheduleStore {
             pause(id, isPaused, next).addTo(batch);
           }
         });
-    storage.wake();
+    backend.wake();
   }
 
   @Override
@@ -127,18 +127,18 @@ final class SqlScheduleStore implements ScheduleStore {
   }
 
   @Override
-  public boolean advance(Schedule schedule, Turn turn) {
+  public boolean advance(Schedule schedule, Tick tick) {
     String name = schedule.id().name();
     String client = schedule.id().client();
-    long now = Columns.nanos(turn.now());
-    long next = Columns.nanos(turn.next());
-    long tick = Columns.nanos(schedule.nextRunAt());
+    long now = Columns.nanos(tick.now());
+    long next = Columns.nanos(tick.next());
+    long due = Columns.nanos(schedule.nextRunAt());
     long planned = Columns.nanos(schedule.plannedAt());
-    JobEvent.Submitted job = turn.job();
-    Schedule.Skips skips = turn.skips();
-    SqlJobStore.Condition isOurTurn =
+    JobEvent.Submitted job = tick.job();
+    Schedule.Skips skips = tick.skips();
+    SqlJobStore.Condition isOurTick =
         batch -> {
-          if (batch.execute(sql.get("advance"), next, now, name, client, tick, planned) == 0) {
+          if (batch.execute(sql.get("advance"), next, now, name, client, due, planned) == 0) {
             return false;
           }
           if (skips != null) {
@@ -147,8 +147,8 @@ final class SqlScheduleStore implements ScheduleStore {
           return job == null || recordJob(batch, schedule, job.job());
         };
     return job == null
-        ? StoreFailures.await(database.writer().call(isOurTurn::holds), WRITE_LIMIT)
-        : enqueueIf(job, isOurTurn);
+        ? StoreFailures.await(database.writer().call(isOurTick::holds), WRITE_LIMIT)
+        : enqueueIf(job, isOurTick);
   }
 
   @Override
@@ -157,7 +157,7 @@ final class SqlScheduleStore implements ScheduleStore {
   }
 
   private boolean enqueueIf(JobEvent.Submitted job, SqlJobStore.Condition condition) {
-    return StoreFailures.await(storage.jobs().enqueueIf(job, null, condition), WRITE_LIMIT)
+    return StoreFailures.await(backend.jobs().enqueueIf(job, null, condition), WRITE_LIMIT)
         .isPresent();
   }
 

@@ -7,12 +7,12 @@ public final class TestSupport {
   private TestSupport() {}
 
   /** Ends every delay and backoff that is in the store now. */
-  public static void makeScheduledJobsDue(JobStorage storage) {
-    long now = Columns.nanos(storage.clock.instant());
+  public static void makeScheduledJobsDue(SqlBackend backend) {
+    long now = Columns.nanos(backend.clock.instant());
     String sql =
         "UPDATE jobs SET wake_at = ?, due_at = ? WHERE waits_for IN ('PREDECESSOR', 'TIME') AND"
             + " wake_at > ?";
-    StoreFailures.join(storage.database().writer().submit(batch -> batch.add(sql, now, now, now)));
-    storage.wake();
+    StoreFailures.join(backend.database().writer().submit(batch -> batch.add(sql, now, now, now)));
+    backend.wake();
   }
 }

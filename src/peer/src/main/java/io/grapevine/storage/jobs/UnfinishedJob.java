@@ -42,13 +42,13 @@ final class UnfinishedJob {
    *
    * @param event absent if the history gets no entry
    * @param after the job with this and all earlier entries
-   * @param pause present if the job returns to the store, for this time at least
+   * @param backoff present if the job returns to the store, for this time at least
    */
   private record Pending(
       @Nullable JobEvent event,
       Job after,
       @Nullable Content result,
-      @Nullable Duration pause,
+      @Nullable Duration backoff,
       CompletableFuture<Void> done) {}
 
   /**
@@ -56,7 +56,7 @@ final class UnfinishedJob {
    *
    * @param parts how many of the pending entries it covers
    * @param starts of the awards among them, as a rate limit counts them
-   * @param pause present if the job returns to the store, for this time at least
+   * @param backoff present if the job returns to the store, for this time at least
    */
   record Change(
       int parts,
@@ -64,7 +64,7 @@ final class UnfinishedJob {
       Job job,
       String history,
       @Nullable Content result,
-      @Nullable Duration pause) {}
+      @Nullable Duration backoff) {}
 
   private UnfinishedJob(List<JobEvent> history, String text, Job job) {
     this.history = new ArrayList<>(history);
@@ -130,13 +130,13 @@ final class UnfinishedJob {
   }
 
   /** Lets the job return to the store with its next write. */
-  synchronized CompletableFuture<Void> giveBack(Duration pause) {
-    return add(null, null, pause);
+  synchronized CompletableFuture<Void> giveBack(Duration backoff) {
+    return add(null, null, backoff);
   }
 
   private CompletableFuture<Void> add(
-      @Nullable JobEvent event, @Nullable Content result, @Nullable Duration pause) {
-    pending.add(new Pending(event, ahead, result, pause, new CompletableFuture<>()));
+      @Nullable JobEvent event, @Nullable Content result, @Nullable Duration backoff) {
+    pending.add(new Pending(event, ahead, result, backoff, new CompletableFuture<>()));
     return pending.getLast().done();
   }
 
@@ -183,7 +183,7 @@ final class UnfinishedJob {
     List<JobEvent> events = parts.stream().map(Pending::event).filter(Objects::nonNull).toList();
     next.append(HistoryText.lines(number, events, last.after()));
     return new Change(
-        parts.size(), starts, last.after(), next.toString(), last.result(), last.pause());
+        parts.size(), starts, last.after(), next.toString(), last.result(), last.backoff());
   }
 
   /** Only an attempt that is still open will get its payload, so no other one counts. */

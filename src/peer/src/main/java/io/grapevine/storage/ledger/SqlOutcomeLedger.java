@@ -70,8 +70,8 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
   private static final int ENTRIES_PER_DELETE = 2_000;
 
   private static final int MAX_SEEN = 16_384;
-  private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
-  private static final Duration CONFLICT_PAUSE = Duration.ofMillis(10);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(500);
+  private static final Duration CONFLICT_DELAY = Duration.ofMillis(10);
 
   /**
    * Of the envelopes that other peers have added, the subscriber gets at most so many at a time.
@@ -176,7 +176,7 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
         group.removeIf(END::equals);
         group.forEach(each -> queueBytes.release(heapSize(each.envelope())));
         while (!write(group)) {
-          Thread.sleep(CONFLICT_PAUSE);
+          Thread.sleep(CONFLICT_DELAY);
         }
         deleteOldest();
       }
@@ -323,7 +323,7 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
           LOG.debug("Failure of the ledger", failed);
           isLogged = true;
         }
-        Thread.sleep(RETRY_PAUSE);
+        Thread.sleep(RETRY_DELAY);
       }
     }
   }

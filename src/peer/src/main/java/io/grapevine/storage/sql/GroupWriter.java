@@ -69,8 +69,8 @@ public final class GroupWriter implements AutoCloseable {
    */
   private static final Duration IMPATIENCE = Duration.ofMinutes(1);
 
-  private static final long FIRST_PAUSE_MILLIS = 20;
-  private static final long LONGEST_PAUSE_MILLIS = 500;
+  private static final long FIRST_BACKOFF_MILLIS = 20;
+  private static final long LONGEST_BACKOFF_MILLIS = 500;
 
   /** The estimated heap size of a queued write, in addition to its data. */
   private static final int OVERHEAD_BYTES = 512;
@@ -289,7 +289,7 @@ public final class GroupWriter implements AutoCloseable {
   /** Commits a group, and retries after transient failures until the patience runs out. */
   private void commitWithRetry(List<Waiting> group) throws SQLException, InterruptedException {
     long end = System.nanoTime() + patience.toNanos();
-    long pause = FIRST_PAUSE_MILLIS;
+    long backoff = FIRST_BACKOFF_MILLIS;
     while (true) {
       try {
         commit(group);
@@ -306,14 +306,14 @@ public final class GroupWriter implements AutoCloseable {
         boolean isTransient = kind == FailureKind.UNAVAILABLE || kind == FailureKind.TRANSIENT;
         // If this process stood still, as at a cold start, the database has used up no patience.
         boolean stoodStill =
-            pause == FIRST_PAUSE_MILLIS && Dialect.IDLE_SESSION.equals(broken.getSQLState());
+            backoff == FIRST_BACKOFF_MILLIS && Dialect.IDLE_SESSION.equals(broken.getSQLState());
         if (!isTransient
             || (System.nanoTime() - end >= 0 && !stoodStill)
             || !health.get().works()) {
           throw broken;
         }
-        TimeUnit.MILLISECONDS.sleep(pause);
-        pause = Math.min(2 * pause, LONGEST_PAUSE_MILLIS);
+        TimeUnit.MILLISECONDS.sleep(backoff);
+        backoff = Math.min(2 * backoff, LONGEST_BACKOFF_MILLIS);
       } catch (RuntimeException ofWrite) {
         rollBack();
         throw ofWrite;

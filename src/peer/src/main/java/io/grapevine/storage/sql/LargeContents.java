@@ -408,7 +408,7 @@ public final class LargeContents {
       if (file != null) {
         return file.source().read(position);
       }
-      Spool.takeTurn();
+      Spool.yieldProcessor();
       try {
         byte[] part = checkedPart((int) (position / PART_SIZE));
         int offset = (int) (position % PART_SIZE);

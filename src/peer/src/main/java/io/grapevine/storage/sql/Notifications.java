@@ -42,7 +42,7 @@ public final class Notifications implements AutoCloseable {
   private static final String CHANNEL = "grapevine";
   private static final Executor SOON = CompletableFuture.delayedExecutor(20, TimeUnit.MILLISECONDS);
   private static final Duration LOOK_INTERVAL = Duration.ofMillis(50);
-  private static final Duration RECONNECT_PAUSE = Duration.ofSeconds(1);
+  private static final Duration RECONNECT_DELAY = Duration.ofSeconds(1);
 
   /** After so long a silence, the listener checks that its connection still works. */
   private static final int SILENCE_MILLIS = 5_000;
@@ -133,7 +133,7 @@ public final class Notifications implements AutoCloseable {
         } catch (SQLException lost) {
           LOG.debug("The store sends no notifications at the moment", lost);
         }
-      } while (!closed.await(RECONNECT_PAUSE.toMillis(), TimeUnit.MILLISECONDS));
+      } while (!closed.await(RECONNECT_DELAY.toMillis(), TimeUnit.MILLISECONDS));
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
     }

@@ -108,7 +108,7 @@ public final class EchoHandler implements WorkHandler {
   public WorkResult run(WorkContext job) throws InterruptedException {
     // Other members are skipped, since a payload may be large.
     Map<String, String> options = JsonText.members(job.payload().bytes(), OPTIONS);
-    pause(job, options.get("delay"));
+    sleep(job, options.get("delay"));
     if (fails(job.attempt(), options)) {
       fail(options.getOrDefault("failure", "retryable"));
     }
@@ -127,7 +127,7 @@ public final class EchoHandler implements WorkHandler {
         && isUnlucky(attempt, Double.parseDouble(options.getOrDefault("failureRate", "1")));
   }
 
-  private static void pause(WorkContext job, @Nullable String delay) throws InterruptedException {
+  private static void sleep(WorkContext job, @Nullable String delay) throws InterruptedException {
     if (delay == null) {
       return;
     }

@@ -1,6 +1,6 @@
 package io.grapevine.work.runner;
 
-import io.grapevine.coordination.Pause;
+import io.grapevine.coordination.MachinePause;
 import java.time.Clock;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The times at which this machine accepts jobs. At other times it does not bid. Running jobs
- * continue, except in a {@link Pause}. Safe for use by many threads.
+ * continue, except in a {@link MachinePause}. Safe for use by many threads.
  */
 public final class Availability {
   /**
@@ -30,7 +30,7 @@ public final class Availability {
   private static final DateTimeFormatter DAY_AND_TIME =
       DateTimeFormatter.ofPattern("EEEE HH:mm z", Locale.ENGLISH);
 
-  private final Pause pause;
+  private final MachinePause pause;
   private final @Nullable Hours hours;
   private final boolean onlyWhenIdle;
   private final Clock clock;
@@ -72,7 +72,7 @@ public final class Availability {
    * @param loadByOthers share of the processors that other processes use now, 0 to 1
    */
   public Availability(
-      Pause pause,
+      MachinePause pause,
       @Nullable Hours hours,
       boolean onlyWhenIdle,
       Clock clock,
@@ -88,14 +88,14 @@ public final class Availability {
   /** A machine that may be used at any time, unless it is paused. */
   public static Availability always() {
     Clock clock = Clock.systemUTC();
-    return new Availability(new Pause(null, clock), null, false, clock, () -> 0);
+    return new Availability(new MachinePause(null, clock), null, false, clock, () -> 0);
   }
 
   void setStarting(boolean isStarting) {
     this.isStarting = isStarting;
   }
 
-  Pause pause() {
+  MachinePause pause() {
     return pause;
   }
 

@@ -44,7 +44,7 @@ UPDATE jobs SET cancellation = 'its schedule was changed before it started'
 WHERE id = (SELECT last_job FROM schedules WHERE name = ? AND client = ?) AND coalesce(outcome, worker, cancellation) IS NULL
 
 -- name: advance
--- It finds no row if the schedule has been changed since it was read, or another requester has taken the turn.
+-- It finds no row if the schedule has been changed since it was read, or another requester has taken the tick.
 UPDATE schedules SET next_run_at = ?, planned_at = ?
 WHERE name = ? AND client = ? AND paused = 0 AND next_run_at = ? AND planned_at = ?
 

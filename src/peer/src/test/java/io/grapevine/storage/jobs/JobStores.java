@@ -5,17 +5,17 @@ import io.grapevine.storage.sql.Database;
 import java.time.Duration;
 import java.time.InstantSource;
 
-/** Opens stores for tests, most of which need only the jobs of a {@link JobStorage}. */
+/** Opens stores for tests, most of which need only the jobs of a {@link SqlBackend}. */
 public final class JobStores {
   private JobStores() {}
 
   public static SqlJobStore open(
       Database database, PeerId self, JobStoreConfig config, InstantSource clock) {
-    return JobStorage.open(database, self, config, clock).jobs();
+    return SqlBackend.open(database, self, config, clock).jobs();
   }
 
-  public static JobStorage storageOf(SqlJobStore jobs) {
-    return jobs.storage;
+  public static SqlBackend storageOf(SqlJobStore jobs) {
+    return jobs.backend;
   }
 
   /**

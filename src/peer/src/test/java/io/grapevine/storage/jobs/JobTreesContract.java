@@ -589,10 +589,10 @@ abstract class JobTreesContract {
 
   private void turn(JobId parent, ChildPolicy policy) {
     try {
-      Parent.takeTurn(
+      Parent.takeStep(
           new Parent.Context(
               peer.id(),
-              store.storage,
+              store.backend,
               tables(),
               (SqlJobTrees) store.trees(),
               policy,

@@ -187,7 +187,7 @@ class PostgresLockedRowsTest {
             (QueueCounts) store.queue(),
             config,
             CLOCK,
-            store.storage.cache::remove)
+            store.backend.cache::remove)
         .apply();
     return jobs("TRUE");
   }

@@ -179,19 +179,19 @@ class ReleasedStoreTest {
     var claimed = owner.await(SchedulerEvent.Claimed.class, _ -> true);
     assertThat(store.isClaimed(child)).as("%s", claimed).isTrue();
     store.appendAll(StoredJobs.success(number, payload), payload).join();
-    takeTurn(store.storage);
+    takeStep(store.backend);
   }
 
-  private static void takeTurn(JobStorage storage) throws IOException {
-    Parent.takeTurn(
+  private static void takeStep(SqlBackend backend) throws IOException {
+    Parent.takeStep(
         new Parent.Context(
-            storage.self,
-            storage,
-            storage.tables,
-            storage.trees,
+            backend.self,
+            backend,
+            backend.tables,
+            backend.trees,
             new NumberedChildren(),
             PeerSettings.spool(),
-            storage.clock),
+            backend.clock),
         PARENT);
   }
 
@@ -205,7 +205,7 @@ class ReleasedStoreTest {
             PARENT, JobSamples.START, delivery, requireNonNull(delivery.receipt()).envelope()));
     store.admit(StoredJobs.submitted(10), null, null).join();
     store.appendAll(events, list).join();
-    takeTurn(store.storage);
+    takeStep(store.backend);
     runChild(store, 11);
   }
 

@@ -146,7 +146,7 @@ abstract class RetentionTest {
         (QueueCounts) store.queue(),
         config,
         after(later),
-        store.storage.cache::remove);
+        store.backend.cache::remove);
   }
 
   @Test
@@ -320,7 +320,7 @@ abstract class RetentionTest {
     assertThat(List.of(1, 2, 3, 4))
         .filteredOn(i -> store.payload(job(i)).isEmpty())
         .containsExactly(3);
-    store.storage.cache.remove(job(3));
+    store.backend.cache.remove(job(3));
     assertThat(store.find(job(3))).isPresent();
     assertThat(store.result(job(3))).contains(JobSamples.content("done"));
     assertThat(count("large_contents")).isEqualTo(size == 300_000 ? 2 : 0);
@@ -368,7 +368,7 @@ abstract class RetentionTest {
     List<JobId> gone = new ArrayList<>();
     new Retention(database, tables(), (QueueCounts) store.queue(), config, clock, gone::add)
         .apply();
-    gone.forEach(store.storage.cache::remove);
+    gone.forEach(store.backend.cache::remove);
     return gone;
   }
 

@@ -130,7 +130,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
     store.admit(submitted(1), null, null).join();
 
     // The lock holds the job between its outcome and its place among the finished ones.
-    synchronized (store.storage.cache) {
+    synchronized (store.backend.cache) {
       for (JobEvent event : StoredJobs.success(1, result)) {
         var _ = store.append(event, event instanceof JobEvent.Concluded ? result : null);
       }

@@ -324,7 +324,7 @@ abstract class StoredQueueContract {
       unreliable.breakNext(fault, 1);
       store.appendAll(StoredJobs.rewarded(number, result, 5), result).join();
       delete(number);
-      store.storage.cache.remove(job(number));
+      store.backend.cache.remove(job(number));
     }
 
     assertThat(count("jobs")).isZero();

@@ -2,7 +2,7 @@ package io.grapevine.work.runner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.Pause;
+import io.grapevine.coordination.MachinePause;
 import io.grapevine.work.runner.Availability.Hours;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,14 +36,14 @@ class AvailabilityTest {
   void machineIsAvailableInItsHours(String hours, String time, boolean isAvailable) {
     clock.now = Instant.parse("2030-01-01T" + time + ":00Z");
     Availability availability =
-        new Availability(new Pause(null, clock), Hours.of(hours), false, clock, () -> 0);
+        new Availability(new MachinePause(null, clock), Hours.of(hours), false, clock, () -> 0);
     assertThat(availability.obstacle().isEmpty()).isEqualTo(isAvailable);
   }
 
   @Test
   void machineIsAvailableAMinuteAfterItsLastUse() {
     Availability availability =
-        new Availability(new Pause(null, clock), null, true, clock, () -> loadByOthers);
+        new Availability(new MachinePause(null, clock), null, true, clock, () -> loadByOthers);
     assertThat(availability.obstacle()).isEmpty();
     loadByOthers = 0.5;
     clock.pass(Duration.ofSeconds(1));
@@ -58,9 +58,9 @@ class AvailabilityTest {
 
   @Test
   void pauseSurvivesARestartAndEndsByItself(@TempDir Path folder) throws IOException {
-    new Pause(folder.resolve("pause"), clock).set(Duration.ofHours(2));
+    new MachinePause(folder.resolve("pause"), clock).set(Duration.ofHours(2));
     clock.pass(Duration.ofMinutes(119));
-    Pause restarted = new Pause(folder.resolve("pause"), clock);
+    MachinePause restarted = new MachinePause(folder.resolve("pause"), clock);
     Availability availability = new Availability(restarted, null, false, clock, () -> 0);
 
     assertThat(availability.obstacle()).hasValue("paused by its owner until 02:00 Z");
@@ -72,23 +72,24 @@ class AvailabilityTest {
   @Test
   void pauseSurvivesAStartBeforeTheClockIsSet(@TempDir Path folder) throws IOException {
     Instant begun = clock.now;
-    new Pause(folder.resolve("pause"), clock).set(Duration.ofHours(2));
+    new MachinePause(folder.resolve("pause"), clock).set(Duration.ofHours(2));
     clock.now = Instant.EPOCH;
-    Pause restarted = new Pause(folder.resolve("pause"), clock);
+    MachinePause restarted = new MachinePause(folder.resolve("pause"), clock);
 
-    assertThat(restarted.left()).isEqualTo(Pause.MAX_LENGTH);
+    assertThat(restarted.left()).isEqualTo(MachinePause.MAX_LENGTH);
     clock.now = begun.plus(Duration.ofHours(1));
     assertThat(restarted.left()).isEqualTo(Duration.ofHours(1));
   }
 
   @Test
   void pauseThatWasEndedOrIsDamagedDoesNotReturn(@TempDir Path folder) throws IOException {
-    Pause pause = new Pause(folder.resolve("pause"), clock);
+    MachinePause pause = new MachinePause(folder.resolve("pause"), clock);
     pause.set(Duration.ofHours(2));
     pause.set(Duration.ZERO);
 
-    assertThat(new Pause(folder.resolve("pause"), clock).end()).isEmpty();
-    assertThat(new Pause(Files.writeString(folder.resolve("bad"), "soon"), clock).end()).isEmpty();
+    assertThat(new MachinePause(folder.resolve("pause"), clock).end()).isEmpty();
+    assertThat(new MachinePause(Files.writeString(folder.resolve("bad"), "soon"), clock).end())
+        .isEmpty();
   }
 
   private static final class TestClock extends Clock {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.JobRunner.RunListener;
-import io.grapevine.coordination.Pause;
+import io.grapevine.coordination.MachinePause;
 import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
@@ -646,7 +646,11 @@ class HandlerRunnerTest {
             Map.of(TestHandler.TYPE, 2),
             RunnerConfig.of(PeerSettings.spool(), 2),
             new Availability(
-                new Pause(null, Clock.systemUTC()), later, false, Clock.systemUTC(), () -> 0),
+                new MachinePause(null, Clock.systemUTC()),
+                later,
+                false,
+                Clock.systemUTC(),
+                () -> 0),
             JobTracing.NONE);
     made.set(runner);
 

@@ -15,17 +15,18 @@ import java.util.Set;
  * @param client the client that submitted them, since a worker may refuse one client and not
  *     another
  * @param kibibytes the size of the payloads, rounded up, since some workers accept only small ones
- * @param pausing the workers that must not get these jobs yet, because they declined or failed them
+ * @param backingOff the workers that must not get these jobs yet, because they declined or failed
+ *     them
  */
 public record KindQueue(
-    Kind kind, Set<PeerId> workers, String client, int kibibytes, Set<PeerId> pausing) {
-  public static KindQueue of(JobSpec job, Set<PeerId> pausing) {
+    Kind kind, Set<PeerId> workers, String client, int kibibytes, Set<PeerId> backingOff) {
+  public static KindQueue of(JobSpec job, Set<PeerId> backingOff) {
     return new KindQueue(
         Kind.of(job),
         job.options().workers(),
         job.client(),
         sizeClass(job.payload().size()),
-        pausing);
+        backingOff);
   }
 
   /**

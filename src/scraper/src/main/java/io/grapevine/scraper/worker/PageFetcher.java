@@ -74,8 +74,8 @@ final class PageFetcher implements AutoCloseable {
   }
 
   /**
-   * Fetches a page, following redirects as browsers do. Waits until it is this worker's turn at the
-   * site.
+   * Fetches a page, following redirects as browsers do. Waits until this worker may make a request
+   * to the site.
    *
    * @param larger may give another limit for a page that was cut off; called on another thread
    * @throws WorkFailedException if that fails
@@ -89,7 +89,7 @@ final class PageFetcher implements AutoCloseable {
     Set<String> visited = new HashSet<>();
     FetchedPage page =
         follow(
-            request, larger, MAX_REDIRECTS, target -> politeness.awaitTurn(target, visited, job));
+            request, larger, MAX_REDIRECTS, target -> politeness.awaitPermit(target, visited, job));
     if (!renders || !page.hasScripts()) {
       return page;
     }

@@ -64,7 +64,7 @@ final class PolitenessPolicy {
   private final SiteIntervals intervals = new SiteIntervals(MAX_SITES);
   private final RobotsFile robots;
 
-  /** For pauses only: a step of the wall clock must not change them. */
+  /** For backoffs only: a step of the wall clock must not change them. */
   private final InstantSource clock = () -> Instant.EPOCH.plusNanos(System.nanoTime());
 
   private final BoundedMap<String, CompletableFuture<Rules>> rules = new BoundedMap<>(MAX_SITES);
@@ -87,13 +87,14 @@ final class PolitenessPolicy {
   }
 
   /**
-   * Waits for this worker's turn at the site of a URL.
+   * Waits until this worker may make a request to the site of a URL.
    *
-   * @param visited the sites that had their turn for this page; a redirect within a site needs no
+   * @param visited the sites that gave a permit for this page; a redirect within a site needs no
    *     other one
    * @throws WorkFailedException if the site does not allow the request, or not now
    */
-  void awaitTurn(HttpUrl target, Set<String> visited, WorkContext job) throws InterruptedException {
+  void awaitPermit(HttpUrl target, Set<String> visited, WorkContext job)
+      throws InterruptedException {
     checkOpen(target);
     String site = target.uri().getRawAuthority();
     SimpleRobotRules allowed = config.robots() ? rules(target).allowed() : NO_RULES;
@@ -105,7 +106,7 @@ final class PolitenessPolicy {
     Duration learned = withPace(target, AdaptiveRateLimit::interval);
     Duration interval = Comparables.max(Comparables.max(config.interval(), delay), learned);
     if (!interval.isZero() && visited.add(site)) {
-      awaitTurn(target, interval, job);
+      awaitPermit(target, interval, job);
     }
     withPace(
         target,
@@ -126,7 +127,7 @@ final class PolitenessPolicy {
     }
   }
 
-  private void awaitTurn(HttpUrl target, Duration interval, WorkContext job)
+  private void awaitPermit(HttpUrl target, Duration interval, WorkContext job)
       throws InterruptedException {
     String site = target.uri().getRawAuthority();
     Duration wait = intervals.reserve(site, interval, clock.instant());
@@ -144,7 +145,7 @@ final class PolitenessPolicy {
   /**
    * Checks whether the site of a URL wants to see this worker.
    *
-   * @throws WorkFailedException if it has asked for a pause that is not over
+   * @throws WorkFailedException if it has asked for a backoff that is not over
    */
   private void checkOpen(HttpUrl target) {
     String site = target.uri().getRawAuthority();
@@ -158,9 +159,10 @@ final class PolitenessPolicy {
               site + " has asked this worker to stay away for a while")
           .after(Duration.between(now, until));
     }
-    Duration pause = Duration.between(now, withPace(target, AdaptiveRateLimit::pausedUntil));
-    if (pause.isPositive()) {
-      throw WorkFailedException.deferred(site + " has asked this worker to slow down").after(pause);
+    Duration backoff = Duration.between(now, withPace(target, AdaptiveRateLimit::blockedUntil));
+    if (backoff.isPositive()) {
+      throw WorkFailedException.deferred(site + " has asked this worker to slow down")
+          .after(backoff);
     }
   }
 
@@ -174,9 +176,9 @@ final class PolitenessPolicy {
     if (!REFUSALS.contains(page.statusCode())) {
       return;
     }
-    Optional<Duration> pause = retryAfter(page);
+    Optional<Duration> backoff = retryAfter(page);
     String wish =
-        pause.map(time -> " and asked it to wait for " + time.toSeconds() + " s").orElse("");
+        backoff.map(time -> " and asked it to wait for " + time.toSeconds() + " s").orElse("");
     throw refusal(
         page,
         "%s refused this worker with status %s%s%s"
@@ -189,11 +191,11 @@ final class PolitenessPolicy {
 
   /** Remembers a refusal. If it is that of a limit, the page only has to wait. */
   private WorkFailedException refusal(FetchedPage page, String detail) {
-    Optional<Duration> pause = retryAfter(page);
-    if (Responses.isLimit(page.statusCode(), pause)) {
+    Optional<Duration> backoff = retryAfter(page);
+    if (Responses.isLimit(page.statusCode(), backoff)) {
       Instant now = clock.instant();
       int request = page.address().toString().hashCode();
-      Duration asked = pause.orElse(null);
+      Duration asked = backoff.orElse(null);
       Duration closedFor =
           withPace(
               page.address(),
@@ -201,16 +203,16 @@ final class PolitenessPolicy {
                 own.refused(request, asked, _ -> true, now);
                 return own.closedFor();
               });
-      pause =
+      backoff =
           Optional.of(
-              Duration.between(now, withPace(page.address(), AdaptiveRateLimit::pausedUntil)));
+              Duration.between(now, withPace(page.address(), AdaptiveRateLimit::blockedUntil)));
       if (closedFor.compareTo(MAX_LIMIT) < 0) {
-        return WorkFailedException.deferred(detail).after(pause.get());
+        return WorkFailedException.deferred(detail).after(backoff.get());
       }
     }
-    pause.ifPresent(time -> stayAway(page.address(), time));
+    backoff.ifPresent(time -> stayAway(page.address(), time));
     WorkFailedException refused = WorkFailedException.unreachable(detail);
-    return pause.map(refused::after).orElse(refused);
+    return backoff.map(refused::after).orElse(refused);
   }
 
   private Optional<Duration> retryAfter(FetchedPage page) {
@@ -218,12 +220,12 @@ final class PolitenessPolicy {
             page.header(HttpHeaders.RETRY_AFTER),
             page.header(HttpHeaders.DATE),
             InstantSource.system())
-        .map(pause -> Comparables.min(pause, Failure.MAX_RETRY_AFTER));
+        .map(backoff -> Comparables.min(backoff, Failure.MAX_RETRY_AFTER));
   }
 
-  private void stayAway(HttpUrl url, Duration pause) {
+  private void stayAway(HttpUrl url, Duration backoff) {
     synchronized (closedUntil) {
-      closedUntil.putLast(url.uri().getRawAuthority(), clock.instant().plus(pause));
+      closedUntil.putLast(url.uri().getRawAuthority(), clock.instant().plus(backoff));
     }
   }
 
@@ -254,8 +256,8 @@ final class PolitenessPolicy {
           cause.failure().code().isLimit()
               ? WorkFailedException.deferred(detail)
               : WorkFailedException.unreachable(detail);
-      Duration pause = cause.failure().retryAfter();
-      throw pause == null ? again : again.after(pause);
+      Duration backoff = cause.failure().retryAfter();
+      throw backoff == null ? again : again.after(backoff);
     }
   }
 

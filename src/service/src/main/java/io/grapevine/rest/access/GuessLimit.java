@@ -14,9 +14,9 @@ import java.util.Optional;
  * Throttles brute-force guessing of keys, per client address.
  *
  * <p>To delay only the refusals would not help, since a guesser takes a late answer for a no. So a
- * key waits for its turn whether it is right or wrong: after a burst, an address has ten turns a
- * second. A guesser must not lock out the clients that share its address, as all do on loopback or
- * behind a proxy. Therefore a key needs no turn once it has been accepted from an address, and
+ * key waits for its permit whether it is right or wrong: after a burst, an address has ten permits
+ * a second. A guesser must not lock out the clients that share its address, as all do on loopback
+ * or behind a proxy. Therefore a key needs no permit once it has been accepted from an address, and
  * {@link KeyFilter} also passes those that are too long to be guessed. Safe for use by many
  * threads.
  */
@@ -28,7 +28,7 @@ final class GuessLimit {
   private static final int MAX_REMEMBERED = 4_096;
 
   private final InstantSource clock;
-  private final BoundedMap<String, RateLimit> turns = new BoundedMap<>(MAX_REMEMBERED);
+  private final BoundedMap<String, RateLimit> permits = new BoundedMap<>(MAX_REMEMBERED);
   private final BoundedMap<Use, Boolean> accepted = new BoundedMap<>(MAX_REMEMBERED);
 
   private record Use(String source, Digest key) {}
@@ -38,7 +38,7 @@ final class GuessLimit {
   }
 
   /**
-   * Books a turn for a key, unless it needs none.
+   * Books a permit for a key, unless it needs none.
    *
    * @return how long the answer has to wait; empty if that would be more than ten seconds
    */
@@ -47,7 +47,7 @@ final class GuessLimit {
     if (accepted.containsKey(new Use(source, key))) {
       return Optional.of(Duration.ZERO);
     }
-    RateLimit limit = turns.computeIfAbsent(source, _ -> new RateLimit(INTERVAL, BURST));
+    RateLimit limit = permits.computeIfAbsent(source, _ -> new RateLimit(INTERVAL, BURST));
     Instant now = clock.instant();
     Duration wait = limit.untilNext(now);
     return wait.compareTo(MAX_WAIT) <= 0 && limit.tryUse(now.plus(wait))

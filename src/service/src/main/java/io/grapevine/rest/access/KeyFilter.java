@@ -77,7 +77,7 @@ final class KeyFilter extends OncePerRequestFilter {
       return;
     }
     if (key != null && isGuessable(key, client)) {
-      if (!awaitTurn(key, request, response)) {
+      if (!awaitPermit(key, request, response)) {
         return;
       }
       guesses.accept(request.getRemoteAddr(), Tokens.digest(key));
@@ -133,7 +133,7 @@ final class KeyFilter extends OncePerRequestFilter {
       HttpServletResponse response)
       throws IOException {
     if (key != null && !(cause instanceof CredentialsExpiredException)) {
-      if (!awaitTurn(key, request, response)) {
+      if (!awaitPermit(key, request, response)) {
         return;
       }
       if (unknownKeys.forward(request, response)) {
@@ -148,7 +148,7 @@ final class KeyFilter extends OncePerRequestFilter {
    * Waits as long as the {@link GuessLimit} requires. If that is too long, responds with 503 and
    * returns false.
    */
-  private boolean awaitTurn(String key, HttpServletRequest request, HttpServletResponse response)
+  private boolean awaitPermit(String key, HttpServletRequest request, HttpServletResponse response)
       throws IOException {
     Optional<Duration> wait = guesses.book(request.getRemoteAddr(), Tokens.digest(key));
     try {

@@ -43,8 +43,8 @@ import org.springframework.web.bind.annotation.RestController;
  */
 @RestController
 final class BatchResultsController {
-  private static final Duration FIRST_PAUSE = Duration.ofMillis(50);
-  private static final Duration LONGEST_PAUSE = Duration.ofSeconds(2);
+  private static final Duration FIRST_INTERVAL = Duration.ofMillis(50);
+  private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(2);
 
   private final CoordinationService service;
   private final JobReader store;
@@ -100,10 +100,10 @@ final class BatchResultsController {
    */
   private void follow(Job parent, int after, boolean onlyFailures, OutputStream out)
       throws IOException, InterruptedException {
-    Duration pause = FIRST_PAUSE;
+    Duration interval = FIRST_INTERVAL;
     long beatAt = System.nanoTime() + heartbeat.toNanos();
     int sent = after;
-    for (Job job = parent; job != null; job = service.await(parent.id(), pause).orElse(null)) {
+    for (Job job = parent; job != null; job = service.await(parent.id(), interval).orElse(null)) {
       int before = sent;
       sent = writeAfter(parent.id(), sent, onlyFailures, out);
       if (job.status().isFinal()) {
@@ -117,7 +117,10 @@ final class BatchResultsController {
         out.write('\n');
       }
       out.flush();
-      pause = sent > before ? FIRST_PAUSE : Comparables.min(pause.multipliedBy(2), LONGEST_PAUSE);
+      interval =
+          sent > before
+              ? FIRST_INTERVAL
+              : Comparables.min(interval.multipliedBy(2), LONGEST_INTERVAL);
     }
   }
 

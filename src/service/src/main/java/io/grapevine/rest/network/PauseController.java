@@ -1,7 +1,7 @@
 package io.grapevine.rest.network;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.Pause;
+import io.grapevine.coordination.MachinePause;
 import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Requires;
 import jakarta.validation.constraints.Max;
@@ -30,7 +30,8 @@ final class PauseController {
 
   @PutMapping
   @Requires(AccessLevel.ADMIN)
-  PauseView pause(@RequestParam @Min(1) @Max(Pause.MAX_SECONDS) long seconds) throws IOException {
+  PauseView pause(@RequestParam @Min(1) @Max(MachinePause.MAX_SECONDS) long seconds)
+      throws IOException {
     Duration length = Duration.ofSeconds(seconds);
     return new PauseView(Instant.now().plus(length), service.pause(length));
   }

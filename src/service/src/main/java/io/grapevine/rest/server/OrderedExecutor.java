@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 final class OrderedExecutor implements Executor {
   private final Executor threads;
-  private final Semaphore turn = new Semaphore(1);
+  private final Semaphore permit = new Semaphore(1);
 
   /** Requests that have not begun; at most one for each connection. */
   private final AtomicInteger waiting = new AtomicInteger();
@@ -48,21 +48,21 @@ final class OrderedExecutor implements Executor {
   }
 
   private void begin(Runnable request) {
-    turn.acquireUninterruptibly();
+    permit.acquireUninterruptibly();
     try {
       threads.execute(
           () -> {
-            endTurn();
+            releasePermit();
             request.run();
           });
     } catch (RuntimeException | OutOfMemoryError notBegun) {
-      endTurn();
+      releasePermit();
       throw notBegun;
     }
   }
 
-  private void endTurn() {
-    turn.release();
+  private void releasePermit() {
+    permit.release();
     waiting.decrementAndGet();
   }
 }

@@ -45,7 +45,7 @@ import org.springframework.util.FileSystemUtils;
  */
 public final class CommandHandler implements ReadinessReporter {
   /** After a command could not be started, the worker takes no such job for this time. */
-  private static final Duration FAULT_PAUSE = Duration.ofSeconds(5);
+  private static final Duration FAULT_DELAY = Duration.ofSeconds(5);
 
   private static final String NO_PROGRAM =
       "the command cannot be started: its program was not found";
@@ -243,7 +243,7 @@ public final class CommandHandler implements ReadinessReporter {
   private WorkFailedException notStarted(IOException cause, WorkContext job) {
     String reason = "the command cannot be started: " + cause.getMessage();
     if (!(cause instanceof Spool.FullException) && !job.isCancelled()) {
-      fault = new Fault(reason, System.nanoTime() + FAULT_PAUSE.toNanos());
+      fault = new Fault(reason, System.nanoTime() + FAULT_DELAY.toNanos());
     }
     return WorkFailedException.deferred(reason).causedBy(cause);
   }

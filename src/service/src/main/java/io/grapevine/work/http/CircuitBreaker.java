@@ -17,23 +17,23 @@ import org.jspecify.annotations.Nullable;
  * A port forwarder does that while its server starts, and so does a server that crashes.
  *
  * <p>After such a loss the circuit is open, and the endpoint gets no job for a second. Then it is
- * half open, and gets one job at a time. Another loss doubles the pause, and an answer closes the
+ * half open, and gets one job at a time. Another loss doubles the backoff, and an answer closes the
  * circuit.
  *
  * <p>Any of the jobs that were lost may have caused the crash. So each of them runs alone when it
  * comes here again, and can then harm only itself. Thread-safe.
  */
 final class CircuitBreaker {
-  private static final Backoff FIRST_PAUSE =
+  private static final Backoff FIRST_BACKOFF =
       new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(30));
   private static final int MAX_SUSPECTS = 10_000;
 
   private final LongSupplier nanoTime;
-  private final ReadWriteLock turns = new ReentrantReadWriteLock(true);
+  private final ReadWriteLock locks = new ReentrantReadWriteLock(true);
   private final Set<JobId> suspects = Collections.newSetFromMap(new BoundedMap<>(MAX_SUSPECTS));
 
-  /** The latest pause; null while the circuit is closed. */
-  private @Nullable Backoff pause;
+  /** The latest backoff; null while the circuit is closed. */
+  private @Nullable Backoff backoff;
 
   private long lostAt;
 
@@ -45,29 +45,29 @@ final class CircuitBreaker {
    * The lock that a job must have while it is at the endpoint. It is exclusive if the job has to
    * run alone.
    */
-  synchronized Lock turnOf(JobId job) {
-    return !isClosed() || suspects.contains(job) ? turns.writeLock() : turns.readLock();
+  synchronized Lock lockFor(JobId job) {
+    return !isClosed() || suspects.contains(job) ? locks.writeLock() : locks.readLock();
   }
 
   synchronized boolean isClosed() {
-    return pause == null;
+    return backoff == null;
   }
 
   synchronized boolean isOpen() {
-    return pause != null && nanoTime.getAsLong() - lostAt < pause.delay().toNanos();
+    return backoff != null && nanoTime.getAsLong() - lostAt < backoff.delay().toNanos();
   }
 
   synchronized void lost(JobId job) {
     suspects.add(job);
-    // Jobs that are lost together lengthen the pause only once.
+    // Jobs that are lost together lengthen the backoff only once.
     if (!isOpen()) {
-      pause = pause == null ? FIRST_PAUSE : pause.next();
+      backoff = backoff == null ? FIRST_BACKOFF : backoff.next();
       lostAt = nanoTime.getAsLong();
     }
   }
 
   synchronized void answered(JobId job) {
     suspects.remove(job);
-    pause = null;
+    backoff = null;
   }
 }

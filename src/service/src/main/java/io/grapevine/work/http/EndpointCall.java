@@ -3,7 +3,7 @@ package io.grapevine.work.http;
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.Content;
 import io.grapevine.limits.Backoff;
-import io.grapevine.limits.RetryPause;
+import io.grapevine.limits.RetryDelay;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkFailedException;
 import java.io.IOException;
@@ -22,7 +22,7 @@ import tools.jackson.databind.JsonNode;
  * {@code DELETE}. Not thread-safe.
  */
 final class EndpointCall {
-  private static final Backoff FIRST_PAUSE =
+  private static final Backoff FIRST_DELAY =
       new Backoff(Duration.ofMillis(100), Duration.ofSeconds(1));
 
   /**
@@ -45,7 +45,7 @@ final class EndpointCall {
   private final BoundedHttpClient client;
   private final EndpointSlots slots;
   private final WorkContext job;
-  private Backoff pause = FIRST_PAUSE;
+  private Backoff delay = FIRST_DELAY;
   private boolean hasBegun;
   private long sentAt;
   private String trace = "";
@@ -77,14 +77,14 @@ final class EndpointCall {
         report(response.json());
         if (response.status() == EndpointResponse.ACCEPTED) {
           accepted = url;
-          Thread.sleep(response.retryAfter().filter(Duration::isPositive).orElseGet(this::pause));
+          Thread.sleep(response.retryAfter().filter(Duration::isPositive).orElseGet(this::delay));
         } else {
           redirects++;
         }
         response = poll(url);
         // The work has already begun, so a 429 only delays the next poll.
         while (response.status() == EndpointResponse.TOO_MANY_REQUESTS) {
-          Thread.sleep(response.retryAfter().filter(Duration::isPositive).orElse(RetryPause.FIRST));
+          Thread.sleep(response.retryAfter().filter(Duration::isPositive).orElse(RetryDelay.FIRST));
           response = poll(url);
         }
       }
@@ -155,15 +155,15 @@ final class EndpointCall {
         if (failures == MAX_FAILED_POLLS) {
           throw broken;
         }
-        Thread.sleep(pause());
+        Thread.sleep(delay());
       }
     }
   }
 
-  /** The pause counts from the start of the last request, so an endpoint can use long polling. */
-  private Duration pause() {
-    Duration left = pause.delay().minusNanos(System.nanoTime() - sentAt);
-    pause = pause.next();
+  /** The delay counts from the start of the last request, so an endpoint can use long polling. */
+  private Duration delay() {
+    Duration left = delay.delay().minusNanos(System.nanoTime() - sentAt);
+    delay = delay.next();
     return left.isNegative() ? Duration.ZERO : left;
   }
 

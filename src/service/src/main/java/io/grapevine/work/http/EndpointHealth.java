@@ -24,10 +24,10 @@ import org.slf4j.event.Level;
  */
 final class EndpointHealth {
   /** The probe interval while an endpoint is up, and the maximum backoff while it is down. */
-  static final Duration MAX_PAUSE = Duration.ofSeconds(5);
+  static final Duration MAX_INTERVAL = Duration.ofSeconds(5);
 
-  /** First pause after an endpoint went down; doubles with each failed probe. */
-  static final Duration MIN_PAUSE = Duration.ofMillis(250);
+  /** First interval after an endpoint went down; doubles with each failed probe. */
+  static final Duration MIN_INTERVAL = Duration.ofMillis(250);
 
   private static final Logger LOG = LoggerFactory.getLogger(EndpointHealth.class);
   private static final int DIAL_LIMIT_MILLIS = 2_000;
@@ -39,7 +39,7 @@ final class EndpointHealth {
   private Optional<String> obstacle;
   private boolean isKnown;
   private volatile boolean isProbing;
-  private long pauseNanos = MIN_PAUSE.toNanos();
+  private long intervalNanos = MIN_INTERVAL.toNanos();
   private long nextProbe;
 
   /** Opens a connection and closes it. */
@@ -92,8 +92,8 @@ final class EndpointHealth {
     }
     isKnown = true;
     obstacle = Optional.empty();
-    pauseNanos = MIN_PAUSE.toNanos();
-    nextProbe = nanoTime.getAsLong() + MAX_PAUSE.toNanos();
+    intervalNanos = MIN_INTERVAL.toNanos();
+    nextProbe = nanoTime.getAsLong() + MAX_INTERVAL.toNanos();
   }
 
   /** Notes a failed exchange, and returns whether not even a connection was made. */
@@ -113,7 +113,7 @@ final class EndpointHealth {
     long now = nanoTime.getAsLong();
     boolean isChange = !isKnown || obstacle.isEmpty();
     if (!isChange && now - nextProbe < 0) {
-      // Many jobs may fail at once; only a probe lengthens the pause.
+      // Many jobs may fail at once; only a probe lengthens the interval.
       return;
     }
     if (isChange) {
@@ -128,8 +128,8 @@ final class EndpointHealth {
     }
     isKnown = true;
     obstacle = Optional.of(endpoint + " " + BoundedHttpClient.describe(fault));
-    nextProbe = now + pauseNanos;
-    pauseNanos = Math.min(2 * pauseNanos, MAX_PAUSE.toNanos());
+    nextProbe = now + intervalNanos;
+    intervalNanos = Math.min(2 * intervalNanos, MAX_INTERVAL.toNanos());
   }
 
   private static void connect(HttpUrl url) throws IOException {

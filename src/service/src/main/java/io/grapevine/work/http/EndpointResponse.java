@@ -23,7 +23,7 @@ import tools.jackson.databind.node.MissingNode;
  * The response of an endpoint.
  *
  * @param location the raw {@code Location} header, which says where the result is or will be
- * @param retryAfter the pause that the endpoint asks for
+ * @param retryAfter the delay that the endpoint asks for
  * @param content the whole body of a result, or the start of any other body
  * @param isWritten whether the body went to the output of the job
  */

@@ -21,7 +21,7 @@ import tools.jackson.databind.json.JsonMapper;
  */
 public final class EndpointSlots {
   private static final int ALL = Integer.MAX_VALUE;
-  private static final Duration POLL_PAUSE = Duration.ofMillis(100);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
   private static final Duration POLL_LIMIT = Duration.ofSeconds(5);
   private static final int MAX_BODY_SIZE = 4_096;
 
@@ -63,7 +63,7 @@ public final class EndpointSlots {
     try {
       for (int said = ask(); said < ALL; said = ask()) {
         slots.set(said);
-        Thread.sleep(POLL_PAUSE);
+        Thread.sleep(POLL_INTERVAL);
       }
     } catch (IOException | InterruptedException | JacksonException _) {
       // The next job or probe finds out whether the endpoint is down.

@@ -89,12 +89,12 @@ public final class HttpForwardHandler implements ReadinessReporter {
   public Readiness readiness(Requirements wanted) {
     return health
         .obstacle()
-        .or(this::pause)
+        .or(this::backoff)
         .map(Readiness::unavailable)
         .orElseGet(() -> slots.limit(breaker.isClosed() ? ready : ready.withSlots(1)));
   }
 
-  private Optional<String> pause() {
+  private Optional<String> backoff() {
     return breaker.isOpen()
         ? Optional.of(endpoint + " has closed a connection without an answer")
         : Optional.empty();
@@ -102,16 +102,16 @@ public final class HttpForwardHandler implements ReadinessReporter {
 
   @Override
   public WorkResult run(WorkContext job) throws InterruptedException {
-    Lock turn = breaker.turnOf(job.attempt().job());
-    turn.lockInterruptibly();
+    Lock lock = breaker.lockFor(job.attempt().job());
+    lock.lockInterruptibly();
     try {
-      Optional<String> pause = pause();
-      if (pause.isPresent()) {
-        throw WorkFailedException.deferred(pause.get());
+      Optional<String> backoff = backoff();
+      if (backoff.isPresent()) {
+        throw WorkFailedException.deferred(backoff.get());
       }
       return forward(job);
     } finally {
-      turn.unlock();
+      lock.unlock();
     }
   }
 

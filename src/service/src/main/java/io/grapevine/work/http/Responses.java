@@ -57,11 +57,11 @@ public final class Responses {
   }
 
   /**
-   * The pause that a {@code Retry-After} header asks for (RFC 9110 section 10.2.3), never negative;
+   * The delay that a {@code Retry-After} header asks for (RFC 9110 section 10.2.3), never negative;
    * empty if it is missing or unreadable.
    *
    * @param value of the header
-   * @param date the {@code Date} header, or empty; a pause until a date is measured from it, since
+   * @param date the {@code Date} header, or empty; a delay until a date is measured from it, since
    *     clocks differ
    */
   public static Optional<Duration> retryAfter(String value, String date, InstantSource clock) {

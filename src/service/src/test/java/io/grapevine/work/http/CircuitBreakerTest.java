@@ -28,7 +28,7 @@ class CircuitBreakerTest {
 
   @Test
   void lostJobRunsAloneUntilItIsAnsweredItself() {
-    Lock running = breaker.turnOf(job(9));
+    Lock running = breaker.lockFor(job(9));
     running.lock();
     try {
       breaker.lost(job(1));
@@ -44,6 +44,6 @@ class CircuitBreakerTest {
   }
 
   private boolean mayStart(int number) {
-    return breaker.turnOf(job(number)).tryLock();
+    return breaker.lockFor(job(number)).tryLock();
   }
 }

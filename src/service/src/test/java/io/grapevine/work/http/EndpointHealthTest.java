@@ -73,7 +73,7 @@ class EndpointHealthTest {
     }
     assertThat(probedAt).containsExactly(0L, 250L, 750L, 1_750L, 3_750L, 7_750L, 12_750L, 17_750L);
     fault = Optional.empty();
-    now = now.plus(EndpointHealth.MAX_PAUSE);
+    now = now.plus(EndpointHealth.MAX_INTERVAL);
     assertThat(settled()).isEmpty();
   }
 
@@ -84,7 +84,7 @@ class EndpointHealthTest {
       health.failed(new ConnectException("refused"));
     }
     assertThat(health.obstacle()).contains("the endpoint of summarise accepts no connections");
-    now = now.plus(EndpointHealth.MIN_PAUSE);
+    now = now.plus(EndpointHealth.MIN_INTERVAL);
     assertThat(settled()).isEmpty();
     health.failed(new SocketException("reset"));
     assertThat(health.obstacle()).isEmpty();

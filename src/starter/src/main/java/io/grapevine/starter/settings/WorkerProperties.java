@@ -1,6 +1,6 @@
 package io.grapevine.starter.settings;
 
-import io.grapevine.coordination.Pause;
+import io.grapevine.coordination.MachinePause;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.work.runner.Availability;
@@ -66,7 +66,7 @@ public record WorkerProperties(
    *
    * @param loadByOthers share of the processors that other processes use now, 0 to 1
    */
-  public Availability availability(Pause pause, DoubleSupplier loadByOthers) {
+  public Availability availability(MachinePause pause, DoubleSupplier loadByOthers) {
     return new Availability(
         pause,
         hours == null || hours.isEmpty() ? null : Availability.Hours.of(hours),

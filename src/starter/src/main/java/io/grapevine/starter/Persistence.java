@@ -8,8 +8,8 @@ import io.grapevine.network.PeerPermissions;
 import io.grapevine.network.wire.OutcomeCodec;
 import io.grapevine.starter.settings.JobProperties;
 import io.grapevine.starter.settings.StorageProperties;
-import io.grapevine.storage.jobs.JobStorage;
 import io.grapevine.storage.jobs.JobStoreConfig;
+import io.grapevine.storage.jobs.SqlBackend;
 import io.grapevine.storage.jobs.SqlPeerNames;
 import io.grapevine.storage.jobs.SqlResultStore;
 import io.grapevine.storage.jobs.StoreNetwork;
@@ -26,18 +26,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The database of a peer, with the retention limits for jobs and outcomes. */
-record Store(Database database, JobStoreConfig jobsKept, int outcomesKept)
+record Persistence(Database database, JobStoreConfig jobsKept, int outcomesKept)
     implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(Store.class);
+  private static final Logger LOG = LoggerFactory.getLogger(Persistence.class);
 
   /** How long a start waits for its database, which may be starting too. */
   private static final Duration MAX_WAIT = Duration.ofMinutes(10);
 
-  private static final int MAX_PAUSE_SECONDS = 10;
+  private static final int MAX_BACKOFF_SECONDS = 10;
   private static final int MAX_IN_MEMORY = 10_000;
   private static final long MAX_IN_MEMORY_BYTES = 256L << 20;
 
-  Store {
+  Persistence {
     if (database.dialect() == Dialect.SQLITE) {
       jobsKept = jobsKept.unshared();
     }
@@ -47,7 +47,7 @@ record Store(Database database, JobStoreConfig jobsKept, int outcomesKept)
     }
   }
 
-  static Store open(
+  static Persistence open(
       StorageProperties properties,
       JobProperties jobs,
       List<ModuleTables> modules,
@@ -62,7 +62,7 @@ record Store(Database database, JobStoreConfig jobsKept, int outcomesKept)
       database.close();
       throw unusable;
     }
-    return new Store(database, properties.toJobStore(), jobs.outcomesKept());
+    return new Persistence(database, properties.toJobStore(), jobs.outcomesKept());
   }
 
   private static Database awaitDatabase(DatabaseConfig config) {
@@ -71,7 +71,7 @@ record Store(Database database, JobStoreConfig jobsKept, int outcomesKept)
     Thread hook = new Thread(Thread.currentThread()::interrupt);
     Runtime.getRuntime().addShutdownHook(hook);
     try {
-      for (int pause = 1; ; pause = Math.min(2 * pause, MAX_PAUSE_SECONDS)) {
+      for (int backoff = 1; ; backoff = Math.min(2 * backoff, MAX_BACKOFF_SECONDS)) {
         try {
           return Database.open(config);
         } catch (StoreException failed) {
@@ -79,7 +79,7 @@ record Store(Database database, JobStoreConfig jobsKept, int outcomesKept)
             throw failed;
           }
           LOG.warn("{} This peer waits for it.", failed.getMessage());
-          Thread.sleep(Duration.ofSeconds(pause));
+          Thread.sleep(Duration.ofSeconds(backoff));
         }
       }
     } catch (InterruptedException stopped) {
@@ -93,12 +93,13 @@ record Store(Database database, JobStoreConfig jobsKept, int outcomesKept)
   }
 
   /** Opens another store, in memory. */
-  Store inMemory() {
-    return new Store(Database.open(DatabaseConfig.of(Database.MEMORY)), jobsKept, outcomesKept);
+  Persistence inMemory() {
+    return new Persistence(
+        Database.open(DatabaseConfig.of(Database.MEMORY)), jobsKept, outcomesKept);
   }
 
-  JobStorage jobs(PeerId self) {
-    return JobStorage.open(database, self, jobsKept, database.clock());
+  SqlBackend jobs(PeerId self) {
+    return SqlBackend.open(database, self, jobsKept, database.clock());
   }
 
   OutcomeLedger ledger(PeerPermissions permissions) {

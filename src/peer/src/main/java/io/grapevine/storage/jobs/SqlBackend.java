@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * has changed, and closes them. The jobs themselves are read and written by {@link #jobs()}.
  * Thread-safe.
  */
-public final class JobStorage implements AutoCloseable {
+public final class SqlBackend implements AutoCloseable {
 
   /** These hints to the other requesters are followed by the id of a job. */
   static final String DUE_HINT = "due:";
@@ -50,7 +50,7 @@ public final class JobStorage implements AutoCloseable {
   private final SqlJobStore jobs;
   private volatile @Nullable ParentWatch parents;
 
-  private JobStorage(PeerId self, Database database, JobStoreConfig config, InstantSource clock) {
+  private SqlBackend(PeerId self, Database database, JobStoreConfig config, InstantSource clock) {
     this.self = self;
     this.database = database;
     this.clock = clock;
@@ -77,17 +77,17 @@ public final class JobStorage implements AutoCloseable {
   }
 
   /**
-   * Opens the storage and begins a new epoch, which fences any other process with the same
+   * Opens the backend and begins a new epoch, which fences any other process with the same
    * identity.
    *
    * @throws StoreException if the database does not work
    */
-  public static JobStorage open(
+  public static SqlBackend open(
       Database database, PeerId self, JobStoreConfig config, InstantSource clock) {
-    JobStorage storage = new JobStorage(self, database, config, clock);
-    storage.lease.register();
-    storage.retention.start();
-    return storage;
+    SqlBackend backend = new SqlBackend(self, database, config, clock);
+    backend.lease.register();
+    backend.retention.start();
+    return backend;
   }
 
   /**
@@ -130,7 +130,7 @@ public final class JobStorage implements AutoCloseable {
     return new SqlScheduleStore(this);
   }
 
-  /** The database of this storage. */
+  /** The database of this backend. */
   public Database database() {
     return database;
   }

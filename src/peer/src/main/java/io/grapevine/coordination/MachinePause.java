@@ -22,14 +22,14 @@ import org.slf4j.LoggerFactory;
  * is stored as a wall-clock time, so a pause outlasts a restart and also runs out while the machine
  * sleeps. Safe for use by many threads.
  */
-public final class Pause {
+public final class MachinePause {
   /** The longest pause. */
-  public static final Duration MAX_LENGTH = Duration.ofSeconds(Pause.MAX_SECONDS);
+  public static final Duration MAX_LENGTH = Duration.ofSeconds(MachinePause.MAX_SECONDS);
 
   /** The longest pause, a week, as a constant that annotations can use. */
   public static final long MAX_SECONDS = 7 * 24 * 3_600;
 
-  private static final Logger LOG = LoggerFactory.getLogger(Pause.class);
+  private static final Logger LOG = LoggerFactory.getLogger(MachinePause.class);
 
   private final @Nullable Path file;
   private final InstantSource clock;
@@ -40,7 +40,7 @@ public final class Pause {
    *
    * @param file the file that stores the end of the pause; null to keep it in memory only
    */
-  public Pause(@Nullable Path file, InstantSource clock) {
+  public MachinePause(@Nullable Path file, InstantSource clock) {
     this.file = file;
     this.clock = clock;
     try {

@@ -19,7 +19,7 @@ import java.util.Set;
  * no other waits for one, and the waiting kinds are served by round robin over their clients and
  * priorities.
  */
-final class OfferTurns {
+final class OfferRotation {
   private final int maxKinds;
   private final Duration length;
 
@@ -31,7 +31,7 @@ final class OfferTurns {
 
   private record Account(String client, Priority priority) {}
 
-  OfferTurns(int maxKinds, Duration length) {
+  OfferRotation(int maxKinds, Duration length) {
     this.maxKinds = maxKinds;
     this.length = length;
   }

@@ -5,20 +5,20 @@ import static io.grapevine.limits.Comparables.min;
 
 import java.time.Duration;
 
-/** The pauses before failed work is tried again. Each is twice as long as the one before. */
-public final class RetryPause {
-  /** The pause after the first failure. */
+/** The delays before failed work is tried again. Each is twice as long as the one before. */
+public final class RetryDelay {
+  /** The delay after the first failure. */
   public static final Duration FIRST = Duration.ofSeconds(1);
 
-  /** The longest pause. */
+  /** The longest delay. */
   public static final Duration LONGEST = Duration.ofMinutes(1);
 
   private static final int MAX_DOUBLINGS = 10;
 
-  private RetryPause() {}
+  private RetryDelay() {}
 
   /**
-   * The pause for work that has hit a rate limit. It grows with the time already waited, so work
+   * The delay for work that has hit a rate limit. It grows with the time already waited, so work
    * that is always refused makes way for other work and is tried only about a hundred times a week.
    *
    * @param waited since the work first met a limit
@@ -29,7 +29,7 @@ public final class RetryPause {
   }
 
   /**
-   * The pause after this many failures. It is at most half of the time that is left, but never
+   * The delay after this many failures. It is at most half of the time that is left, but never
    * shorter than {@link #FIRST}.
    */
   public static Duration after(int failures, Duration timeLeft) {
