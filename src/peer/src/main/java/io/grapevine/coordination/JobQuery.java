@@ -52,7 +52,10 @@ public record JobQuery(
     /** Single jobs. */
     record Jobs() implements Scope {}
 
-    /** Single stored jobs that are newer than the given one, listed with the oldest first. */
+    /**
+     * Single jobs that are newer than the given one, listed with the oldest first. The successors
+     * of a job include batches.
+     */
     record OldestFirst(@Nullable JobId after) implements Scope {}
 
     /** Batches as a whole. */
@@ -95,7 +98,7 @@ public record JobQuery(
     return switch (scope) {
       case Scope.Jobs() -> !spec.isBatch() && (spec.parent() == null || worker != null);
       case Scope.OldestFirst oldest ->
-          !spec.isBatch()
+          (!spec.isBatch() || predecessor != null)
               && spec.parent() == null
               && (oldest.after() == null || spec.id().compareTo(oldest.after()) > 0);
       case Scope.Batches() -> spec.isBatch();

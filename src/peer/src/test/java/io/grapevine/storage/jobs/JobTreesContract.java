@@ -483,6 +483,19 @@ abstract class JobTreesContract {
   }
 
   @Test
+  void retryAlsoMendsASuccessorThatIsABatch() throws Exception {
+    tend();
+    failing.add("2");
+    JobId first = submit(request(ECHO, "2", JobOptions.builder()));
+    JobId batch = batch("7\n", JobOptions.builder().after(List.of(first)));
+    ended(batch);
+
+    mend(first, JobOptions.DEFAULTS);
+
+    assertResult(store.retriedBy(batch).orElseThrow(), "[7]");
+  }
+
+  @Test
   void adoptedChildrenOutliveTheirFirstParentAndGoWithTheRetry() throws Exception {
     tend();
     failing.add("2");
