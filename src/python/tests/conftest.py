@@ -1,3 +1,4 @@
+import signal
 import socket
 from collections.abc import Iterator
 from typing import Any
@@ -6,6 +7,12 @@ import pytest
 
 from grapevine import Client, _running, _tasks, testing
 from support import ON_LOOPBACK, TESTS, Gate, Program, grapevine
+
+
+def pytest_configure() -> None:
+    # Under nohup the workers would ignore SIGHUP too, and never reload. They do not inherit a handler.
+    if signal.getsignal(signal.SIGHUP) == signal.SIG_IGN:
+        signal.signal(signal.SIGHUP, lambda *_: None)
 
 
 @pytest.fixture
