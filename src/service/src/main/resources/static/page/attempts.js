@@ -70,4 +70,5 @@ function code(name, text, showsEnd) {
 }
 
 /** Drops ANSI escape sequences, and the text that a carriage return overwrites in a terminal, as in a progress bar. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: These sequences begin with the character ESC.
 const plainLog = text => text.replace(/\x1b\[[\d;?]*[A-Za-z]/g, '').split('\n').map(line => line.split('\r').findLast(Boolean)).join('\n');

@@ -107,7 +107,9 @@ export function paced(action, pause, signal) {
     }
   };
   return () => {
-    timer ||= setTimeout(run, Math.max(0, last + pause - performance.now()));
+    if (!timer) {
+      timer = setTimeout(run, Math.max(0, last + pause - performance.now()));
+    }
   };
 }
 
