@@ -35,7 +35,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.SpringBootVersion;
 import org.springframework.util.FileSystemUtils;
@@ -43,8 +42,11 @@ import org.springframework.util.FileSystemUtils;
 /**
  * Builds the example in docs/examples/spring-boot with Maven against the starter, and runs it. Two
  * variants lay the files of src/test/resources/applications over it.
+ *
+ * <p>Each variant costs a build, so most of them run only at night. The test of the tutorials is
+ * offline, and relies on what the tests with the tag {@code slow} have downloaded.
  */
-@Tag("slow")
+@Tag("nightly")
 class ExampleApplicationIT {
   private static final Map<String, String> MODULES_BY_ARTIFACT =
       Map.of(
@@ -105,6 +107,7 @@ class ExampleApplicationIT {
   }
 
   @Test
+  @Tag("slow")
   void librariesHaveNothingThatSpringBootTakesForTheApplicationsOwn() throws IOException {
     Set<String> entries = new TreeSet<>();
     for (String artifact : MODULES_BY_ARTIFACT.keySet()) {
@@ -121,6 +124,7 @@ class ExampleApplicationIT {
   }
 
   @Test
+  @Tag("slow")
   void exampleRunsItsJobsAndGetsNothingElse() throws Exception {
     build(null, "starter-webmvc");
     start();
@@ -211,15 +215,20 @@ class ExampleApplicationIT {
     return Files.readAllLines(project.resolve("report.txt"));
   }
 
-  /** The oldest supported Spring Boot, the one with the oldest protobuf, and that of this build. */
-  static List<String> bootVersions() {
-    return List.of("4.0.0", "4.1.0", String.valueOf(SpringBootVersion.getVersion()));
+  @Test
+  @Tag("slow")
+  void dashboardShowsTheApplicationsJobsAndInvitesWithItsOwnKeyPageAndJson() throws Exception {
+    checkDashboard(String.valueOf(SpringBootVersion.getVersion()));
   }
 
+  /** These are the oldest supported Spring Boot, and the one with the oldest protobuf. */
   @ParameterizedTest
-  @MethodSource("bootVersions")
-  void dashboardShowsTheApplicationsJobsAndInvitesWithItsOwnKeyPageAndJson(String boot)
-      throws Exception {
+  @ValueSource(strings = {"4.0.0", "4.1.0"})
+  void dashboardWorksOnOlderVersionsOfSpringBoot(String boot) throws Exception {
+    checkDashboard(boot);
+  }
+
+  private void checkDashboard(String boot) throws Exception {
     copySources("opinionated");
     runMaven(
         withDashboard(pom("starter-webmvc", "starter-security", "starter-flyway"))
