@@ -6,10 +6,8 @@ this check needs the same, and the ports of the tutorials exist only in its netw
 and Tesseract.
 
 Grapevine is not built again: stand-ins for ./mvnw and grapevine start the packaged jar. The examples are compiled by
-the real Maven, offline, against the starter that ExampleApplicationIT has installed. So run this first:
-
-    ./mvnw verify -Dit.test=ExampleApplicationIT
-    python3 -m venv target/venv && target/venv/bin/pip install -e src/python
+the real Maven, offline, against the starter that ExampleApplicationIT has installed.
+`.ci/run tutorials` prepares all of that.
 """
 
 import re
@@ -23,18 +21,18 @@ import pytest
 
 from support import ROOT, namespaces, terminals
 from support.namespaces import sh
-from support.peers import JAVA_HOME
+from support.peers import JAVA_HOME, QUICK_START
 from support.terminals import PATIENCE, PYTHON, Terminal
 
 PDF_EXAMPLE = ROOT / "docs/examples/searchable-pdf"
 MAVEN_STAND_IN = f"""#!/bin/sh
 [ ! -f pom.xml ] || exec '{ROOT}/mvnw' --offline -Dmaven.repo.local='{ROOT}/target/example-repository' \\
   -Dmaven.repo.local.tail="$MAVEN_USER_HOME/repository" "$@"
-[ "$1" != spring-boot:run ] || exec "$JAVA_HOME/bin/java" -XX:TieredStopAtLevel=1 -jar target/grapevine.jar --spring.profiles.active=local
+[ "$1" != spring-boot:run ] || exec "$JAVA_HOME/bin/java" -jar target/grapevine.jar --spring.profiles.active=local
 """
 COMMAND_STAND_IN = f"""#!/bin/sh
 export GRAPEVINE_PYTHON='{ROOT}/target/venv/bin/python'
-exec java -XX:TieredStopAtLevel=1 -jar '{ROOT}/target/grapevine.jar' "$@"
+exec java -jar '{ROOT}/target/grapevine.jar' "$@"
 """
 
 
@@ -70,6 +68,13 @@ class Page:
 
 def blocks(language, text):
     return "".join(re.findall(rf"(?ms)^```{language}\n(.*?)^```$", text))
+
+
+def open_terminal(machine):
+    """The tutorials start about twenty JVMs, and none of them lives long enough for C2 to pay off."""
+    terminal = Terminal(machine)
+    terminal.do(f"export JAVA_TOOL_OPTIONS='{' '.join(QUICK_START)}'")
+    return terminal
 
 
 def service(page, first, second):
@@ -131,7 +136,7 @@ def remote_worker(page, first, second, clone):
 
 
 def python(page, *machines):
-    first, second, box = map(Terminal, (machines[0], *machines))
+    first, second, box = map(open_terminal, (machines[0], *machines))
     for terminal in first, box:
         terminal.do("unset UV_PYTHON")  # It would override the virtual environment.
     for machine in machines:
@@ -153,7 +158,7 @@ def python(page, *machines):
 
 
 def searchable_pdf(page, *machines):
-    first, second, box = map(Terminal, (machines[0], *machines))
+    first, second, box = map(open_terminal, (machines[0], *machines))
     for terminal in first, box:
         terminal.do("unset UV_PYTHON; cp $UV_FIND_LINKS/grapevine_*.whl .; mkdir templates")
     for name, text in re.findall(r"(?ms)Save this as `(\S+)`:\n\n```\w+\n(.*?)^```$", page.text):
@@ -193,7 +198,7 @@ def follow(name):
     for program, script in ("mvnw", MAVEN_STAND_IN), ("grapevine", COMMAND_STAND_IN):
         (clone / program).write_text(script)
         (clone / program).chmod(0o755)
-    first, second = map(Terminal, (desk, desk))
+    first, second = map(open_terminal, (desk, desk))
     for terminal in first, second:
         terminal.do(f"PATH='{clone}:{JAVA_HOME}/bin':$PATH")
     first.do(f"cd {clone}; export JAVA_HOME='{JAVA_HOME}' MAVEN_USER_HOME='{Path.home()}/.m2'")
