@@ -1,10 +1,10 @@
 # The functions that .ci/run and .ci/nightly share. Both source this file in the root of the repository.
 #
 # As root they install the programs that the checks need.
+source .ci/steps.sh
 source .ci/tools.sh
 image=grapevine:ci
 logs=target
-failed=() skipped=() omitted=()
 # Go's own installer and install_helm use these folders. A Go from 1.21 on then fetches the release that go.mod names.
 export PATH=$PATH:/usr/local/go/bin:$HOME/.local/bin GOTOOLCHAIN=auto
 
@@ -29,29 +29,16 @@ maven() { ./mvnw -B -ntp "$@" 2>&1 | tee -a target/maven.log; }
 # Many of these tests mostly wait, so four run at once. The first argument names the folder in target that gets the reports.
 maven_prebuilt() { maven -Pprebuilt -Dmaven.test.failure.ignore -DforkCount=4 "-DtestReports=$PWD/target/$1" "${@:2}"; }
 
-# Runs a command and notes whether it failed: step NAME COMMAND... A command that sets skip_reason and fails counts as skipped.
-# The shell ignores "set -e" in a step, so a function with several commands has to join them with &&.
-step() {
-  local name=$1 began=$SECONDS skip_reason=
-  shift
-  echo "==> $name"
-  if "$@"; then
-    echo "==> $name: done after $((SECONDS - began)) s"
-  elif [ -n "$skip_reason" ]; then
-    skipped+=("$name: $skip_reason")
-    echo "==> $name: skipped, $skip_reason"
-  else
-    failed+=("$name")
-    echo "==> $name: FAILED after $((SECONDS - began)) s"
-  fi
+needs_programs() {
+  local program
+  for program; do needs "$program" has "$program" || return; done
 }
 
-# Skips the current step unless the command succeeds: needs WHAT COMMAND...
-needs() {
-  local what=$1
-  shift
-  "$@" >/dev/null 2>&1 || { skip_reason="it needs $what" && return 1; }
-}
+needs_linux() { needs Linux test "$(uname)" = Linux; }
+
+needs_root() { needs_linux && needs root is_root; }
+
+needs_pip() { needs pip python3 -m pip --version; }
 
 # Most scripts start the jar with the java of JAVA_HOME or of the path.
 select_java() {
@@ -64,10 +51,12 @@ select_java() {
   done
 }
 
-# Installs these Debian packages and those that the JUnit tests need. Any other system has to have Chromium or Chrome with its driver
+# Installs helm, these Debian packages and those that .ci/run needs. Any other system has to have Chromium or Chrome with its driver
 # already, and PostgreSQL or Docker.
 install_programs() {
   local packages=("$@")
+  is_root || return 0
+  install_helm || return
   has chromedriver || packages+=(chromium chromium-driver chromium-headless-shell fonts-liberation)
   has fusermount3 || packages+=(fuse3)
   has node || packages+=(nodejs)
@@ -86,27 +75,35 @@ install_programs() {
 }
 
 # The tests of callbacks, of the web UI and of the set-up look for these libraries in target/python.
-install_python_libraries() {
+prepare_python-libraries() {
+  needs_pip || return
   python3 -m pip install -q --upgrade --target target/python httpx==0.29.0 pydantic==2.14.4 python-multipart==0.0.37 tqdm==4.70.2 standardwebhooks==1.4.2 uv==0.13.15
 }
 
 # The system tests are a pytest project: src/test/system/README.md. Further arguments go to pip.
-install_system_tests() { python3 -m venv target/venv && target/venv/bin/pip install -q -r src/test/system/requirements.txt "$@"; }
+install_system_tests() {
+  needs "Python with venv" python3 -c 'import ensurepip' && python3 -m venv target/venv &&
+    target/venv/bin/pip install -q -r src/test/system/requirements.txt "$@"
+}
 
 # Runs a script of the current step. The step counts as skipped if pytest has skipped a test, or if nothing has passed.
 # Some scripts leave out an optional part of their work and say so; the verdict repeats that.
 logged() {
   local line log=$logs/$name.log
   "$@" 2>&1 | tee "$log" || return
-  while read -r line; do omitted+=("$name: $line"); done < <(grep -E 'SKIPPED(:| [a-z])|: skipped,' "$log")
+  while read -r line; do record omitted "$name: $line"; done < <(grep -E 'SKIPPED(:| [a-z])|: skipped,' "$log")
   skip_reason=$(grep -m 1 -E '^SKIPPED \[|^0 passed' "$log")
   [ -z "$skip_reason" ]
 }
 
 # Runs a folder or a file of the system tests: system_test PATH [OPTION...]
-system_test() { needs "Python with venv" test -x target/venv/bin/pytest && logged target/venv/bin/pytest "src/test/system/$1" "${@:2}"; }
+system_test() { prepare venv && logged target/venv/bin/pytest "src/test/system/$1" "${@:2}"; }
 
-build_wheels() { GRAPEVINE_JAR=from-target python3 -m pip wheel -q --no-deps --wheel-dir target src/python src/python/launcher; }
+prepare_jar() { maven package -DskipTests; }
+
+prepare_wheels() {
+  needs_pip && prepare jar && GRAPEVINE_JAR=from-target python3 -m pip wheel -q --no-deps --wheel-dir target src/python src/python/launcher
+}
 
 build_image() {
   local docker=docker base=() java
@@ -127,16 +124,4 @@ summarise() {
 repeat_errors() {
   grep -h -A 1 '^# Problematic frame' hs_err_pid*.log 2>/dev/null || true
   grep '^\[ERROR\]' target/maven.log | grep -vE '^\[ERROR\]\s*(at |$)' | cut -c 1-300 | head -n 25 || true
-}
-
-print_verdict() {
-  if [ ${#omitted[@]} -gt 0 ]; then printf 'LEFT OUT of %s\n' "${omitted[@]}"; fi
-  if [ ${#skipped[@]} -gt 0 ]; then printf 'SKIPPED %s\n' "${skipped[@]}"; fi
-  if [ ${#failed[@]} -gt 0 ]; then
-    echo "FAILED after $SECONDS s: ${failed[*]}"
-  elif [ ${#skipped[@]} -gt 0 ]; then
-    echo "INCOMPLETE after $SECONDS s, skipped: ${skipped[*]%%:*}"
-  else
-    echo "PASSED after $SECONDS s"
-  fi
 }
