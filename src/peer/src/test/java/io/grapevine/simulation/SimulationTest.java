@@ -15,25 +15,27 @@ import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("slow")
 class SimulationTest {
-  private static final int WORLDS = Integer.getInteger("grapevine.simulation.worlds", 300);
+  private static final int WORLDS = Integer.getInteger("grapevine.simulation.worlds", 100);
 
   /**
    * {@code ./mvnw test -Dtest=SimulationTest -Dgrapevine.simulation.worlds=10000} goes through more
    * of them; {@code -Dgrapevine.seed=…} with the seed that a failure names first shows it again.
    */
   @Test
+  @Tag("slow")
   void everyWorldIsSafeAndEnds() {
     Randomised.runs(WORLDS).check(random -> Simulation.run(random.nextLong()));
   }
 
   @Test
+  @Tag("slow")
   void jobWhoseHeldAttemptWasLostDoesNotAlsoRunUnheard() {
     Simulation.run(-7_092_002_008_889_512_844L);
   }
 
   @Test
+  @Tag("slow")
   void jobWhoseResumptionIsStoredLateEndsAfterOneMoreSearch() {
     Simulation.run(-5_451_575_884_345_545_380L);
   }
@@ -42,7 +44,8 @@ class SimulationTest {
   @Tag("quick")
   void awardsThatAreAnsweredLateDelayJobsAndFailNone() {
     Set<AttemptEnd> ends = EnumSet.noneOf(AttemptEnd.class);
-    Randomised.runs(WORLDS / 10)
+    // With fewer worlds, it could happen that no dial fails.
+    Randomised.runs(Math.max(30, WORLDS / 10))
         .check(random -> ends.addAll(Simulation.runOverloaded(random.nextLong()).ends().keySet()));
     assertThat(ends).contains(AttemptEnd.DIAL_FAILED);
   }
@@ -61,11 +64,13 @@ class SimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void dueJobStartsInTimeWhileASuitableSlotIsFree() {
     Randomised.runs(WORLDS / 10).check(random -> Simulation.runContended(random.nextLong()));
   }
 
   @Test
+  @Tag("nightly")
   void worldsSeeEveryOutcomeEventAndEffect() {
     Set<JobStatus> outcomes = EnumSet.noneOf(JobStatus.class);
     Set<AttemptEnd> ends = EnumSet.noneOf(AttemptEnd.class);

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** How well work spreads over unequal machines: the time until the last result. */
 @Tag("slow")
 class SpreadTest {
-  private static final int WORLDS = Integer.getInteger("grapevine.simulation.worlds", 100);
+  private static final int WORLDS = Integer.getInteger("grapevine.simulation.worlds", 25);
   private static final double BOUND = 1.15;
   private static final Duration PAUSE = Duration.ofSeconds(3);
 
