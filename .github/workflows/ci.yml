@@ -1,4 +1,4 @@
-# Runs what .ci/run runs on any other machine, and looks for known vulnerabilities in the dependencies.
+# Runs each step of .ci/run on a machine of its own, and looks for known vulnerabilities in the dependencies.
 # Actions are pinned by commit, since their owners can move a tag.
 name: ci
 
@@ -6,14 +6,31 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_call:
 
 permissions:
   contents: read
 
 jobs:
-  run:
+  list:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    outputs:
+      steps: ${{ steps.list.outputs.steps }}
+    steps:
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+        with:
+          persist-credentials: false
+      - id: list
+        run: echo "steps=$(.ci/run --list | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
+
+  check:
+    needs: list
+    strategy:
+      fail-fast: false
+      matrix:
+        step: ${{ fromJSON(needs.list.outputs.steps) }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 40
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
@@ -22,22 +39,26 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
-          cache: maven
       - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with:
           go-version-file: src/test/system/interop/go/go.mod
-          cache-dependency-path: src/test/system/interop/go/go.sum
-      - run: .ci/run
+          cache: false
+      # Several steps need root, for network namespaces and to install programs.
+      - run: sudo --preserve-env=JAVA_HOME,GITHUB_ACTIONS env "PATH=$PATH" .ci/run "$STEP"
+        env:
+          STEP: ${{ matrix.step }}
       # Go checks this version of the scanner against its checksum database.
       - name: Scan the SBOM
+        if: matrix.step == 'verify'
         run: >-
           go run github.com/google/osv-scanner/v2/cmd/osv-scanner@v2.5.0
           scan source -L src/app/target/classes/META-INF/sbom/application.cdx.json
       - if: failure()
         uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         with:
-          name: test-reports
+          name: reports-${{ matrix.step }}
           path: |
+            target/*.log
             target/*-reports
             target/second/*-reports
 

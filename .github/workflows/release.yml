@@ -10,7 +10,11 @@ permissions:
   contents: read
 
 jobs:
+  ci:
+    uses: ./.github/workflows/ci.yml
+
   release:
+    needs: ci
     runs-on: ubuntu-latest
     timeout-minutes: 90
     permissions:
@@ -28,11 +32,6 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
-      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
-        with:
-          go-version-file: src/test/system/interop/go/go.mod
-          cache: false
-      - run: .ci/run
       - run: .ci/release "$GITHUB_REF_NAME"
       # Only this step gets the credentials.
       - run: .ci/release "$GITHUB_REF_NAME" publish
