@@ -46,4 +46,7 @@ public interface JobTrees {
 
   /** The first child or last step that has not ended. */
   Optional<JobId> firstUnfinished(JobId parent);
+
+  /** Says in a sentence why the latest step of a parent has failed, which it keeps trying. */
+  Optional<String> obstacle(JobId parent);
 }

@@ -26,4 +26,9 @@ public interface StubJobTrees extends JobTrees {
   default Optional<JobId> firstUnfinished(JobId parent) {
     return Optional.empty();
   }
+
+  @Override
+  default Optional<String> obstacle(JobId parent) {
+    return Optional.empty();
+  }
 }

@@ -27,11 +27,12 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.job.data.WellFormedText;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.storage.jobs.ListSummary.RefusedException;
+import io.grapevine.storage.jobs.ParentState.Phase;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.storage.sql.Write;
-import io.grapevine.storage.sql.WriteBatch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.sql.ResultSet;
@@ -53,11 +54,12 @@ import org.springframework.jdbc.core.RowMapper;
  * those that have ended, and in the end joins their results. {@code docs/develop/children.md} has
  * the design.
  *
- * <p>Each step reads what it needs, changes the {@link ParentState}, and then {@linkplain #commit
- * commits} that state together with its rows. The commit is a compare-and-set on the parent's
- * version. For example, a requester dies after it has stored children 501 to 1 000. Its successor
- * reads the offset of entry 1 001. And if the first one was only frozen, and tries that same
- * portion when it wakes up, one of the two commits finds another version and stores nothing.
+ * <p>The {@link ParentState} decides which step it is. Each step reads what it needs, tells the
+ * state what it has done, and then {@linkplain #commit commits} that state together with its rows.
+ * The commit is a compare-and-set on the parent's version. For example, a requester dies after it
+ * has stored children 501 to 1 000. Its successor reads the offset of entry 1 001. And if the first
+ * one was only frozen, and tries that same portion when it wakes up, one of the two commits finds
+ * another version and stores nothing.
  */
 final class Parent {
   /** The most children in one transaction. */
@@ -100,6 +102,8 @@ final class Parent {
       int depth,
       long version,
       String state,
+      String requester,
+      boolean isBlocked,
       boolean isDeleted,
       boolean isWaiting,
       @Nullable String cancellation,
@@ -110,12 +114,6 @@ final class Parent {
 
   /** The parent's row has changed since it was read, so the step has to begin anew. */
   static final class OvertakenException extends RuntimeException {}
-
-  private static final class RefusedException extends RuntimeException {
-    RefusedException(String detail) {
-      super(detail);
-    }
-  }
 
   private final Context context;
   private final JobTables tables;
@@ -130,8 +128,6 @@ final class Parent {
   private final List<Write> writes = new ArrayList<>();
 
   private final List<JobEvent.Submitted> children = new ArrayList<>();
-  private @Nullable Instant wakeAt;
-  private boolean isReusable;
 
   private Parent(Context context, Row row, UnfinishedJob job) {
     this.context = context;
@@ -140,16 +136,17 @@ final class Parent {
     this.job = job;
     this.spec = job.job().spec();
     this.state = ParentState.of(row.state());
-    this.committed = row.state();
+    this.committed = state.toJson();
     this.version = row.version();
-    this.wakeAt = context.clock().instant();
   }
 
   static void takeStep(Context context, JobId id) throws IOException {
     for (Row row : context.trees().query("load_parent", Parent::row, (Object) Columns.id(id))) {
-      if (row.isDeleted()) {
+      if (!row.requester().equals(context.self().toString())) {
+        takeOver(context, id, row);
+      } else if (row.isDeleted()) {
         context
-            .call(batch -> deleteChildren(context, id, batch))
+            .call(batch -> context.trees().deleteChildren(batch, id, context.clock().instant()))
             .forEach(context.backend().cache::remove);
       } else if (row.isWaiting()) {
         JobTables tables = context.tables();
@@ -165,12 +162,37 @@ final class Parent {
     }
   }
 
+  /**
+   * Makes a parent ours whose requester has lost its lease. Without this, all other requesters
+   * would take its steps, and each commit of one would undo the join that another is working on.
+   */
+  private static void takeOver(Context context, JobId id, Row row) throws IOException {
+    String self = context.self().toString();
+    int taken =
+        context.call(
+            batch -> {
+              context.backend().lease.fence(batch);
+              return batch.execute(
+                  context.trees().sql("take_over_parent"),
+                  self,
+                  Columns.id(id),
+                  row.version(),
+                  self,
+                  context.clock().millis());
+            });
+    if (taken > 0) {
+      takeStep(context, id);
+    }
+  }
+
   private static Row row(ResultSet row, int number) throws SQLException {
     return new Row(
         Columns.job(row, "root"),
         row.getInt("depth"),
         row.getLong("version"),
         row.getString("state"),
+        row.getString("requester"),
+        row.getString("obstacle") != null,
         row.getBoolean("is_deleted"),
         row.getBoolean("is_waiting"),
         row.getString("cancellation"),
@@ -181,7 +203,7 @@ final class Parent {
     try {
       advance();
     } catch (RefusedException refused) {
-      stopInstead(
+      abort(
           Failure.permanent(
               FailureCode.WORK_FAILED,
               "The list of children was refused: %s.".formatted(refused.getMessage())));
@@ -189,54 +211,69 @@ final class Parent {
       if (!DamagedDataException.isCauseOf(failure)) {
         throw failure;
       }
-      stopInstead(requireNonNull(Outcome.faulted(job.job(), true).failure()));
+      abort(requireNonNull(Outcome.faulted(job.job(), true).failure()));
     }
   }
 
   /** Drops the step that has failed. The next step cancels the children. */
-  private void stopInstead(Failure failure) {
+  private void abort(Failure failure) {
     writes.clear();
     children.clear();
     state = ParentState.of(committed);
-    state.stop = failure;
+    state.aborted(failure);
     commit();
   }
 
   private void advance() throws IOException {
-    // A retry first takes over all earlier children, or the next retry would run those again.
-    boolean mayStop =
-        state.stop == null
-            && (spec.options().retryOf() == null
-                || (state.isChecked && state.made >= state.listed));
-    if (mayStop && row.cancellation() != null) {
-      state.stop =
+    reasonToStop().ifPresent(reason -> state.askedToStop(reason, isRetry(), row.isBlocked()));
+    count();
+    // The stop and the counts are stored even if the step fails, and a join reads them.
+    if (state.phase() == Phase.WAITING || !state.toJson().equals(committed)) {
+      commit();
+    }
+    switch (state.phase()) {
+      case CHECKING -> {
+        check();
+        advance();
+      }
+      case EXPANDING -> expand();
+      case INHERITING -> inherit();
+      case CANCELLING -> cancelChildren();
+      case WAITING -> {}
+      case JOINING -> join();
+      case ENDING -> end();
+    }
+  }
+
+  private Optional<Failure> reasonToStop() {
+    if (row.cancellation() != null) {
+      return Optional.of(
           Failure.permanent(
               FailureCode.CANCELLED,
-              row.cancellation().isBlank() ? "The client cancelled the job." : row.cancellation());
-    } else if (mayStop && !context.clock().instant().isBefore(row.expiresAt())) {
-      state.stop =
-          Failure.transientFailure(
-              FailureCode.DEADLINE_EXCEEDED,
-              "The job's timeout has passed before its children had ended.");
+              row.cancellation().isBlank() ? "The client cancelled the job." : row.cancellation()));
     }
-    if (state.stop == null && !state.isChecked) {
-      check();
-    }
-    boolean hasMore = state.stop == null ? expand() : cancelChildren();
-    count();
-    if (!hasMore && state.haveAllEnded()) {
-      commit();
-      conclude();
-    } else {
-      wakeAt = hasMore ? wakeAt : state.stop == null ? row.expiresAt() : null;
-      commit();
-    }
+    return context.clock().instant().isBefore(row.expiresAt())
+        ? Optional.empty()
+        : Optional.of(
+            Failure.transientFailure(
+                FailureCode.DEADLINE_EXCEEDED,
+                "The job's timeout has passed before its children had ended."));
+  }
+
+  /** Whether it has its list from the job that it repeats, and not from an attempt of its own. */
+  private boolean isRetry() {
+    return spec.options().retryOf() != null && job.job().attempts().isEmpty();
   }
 
   /** Stores the state together with the rows that were added since the last commit. */
   private void commit() {
+    commit(false);
+  }
+
+  private void commit(boolean hasEnded) {
     String next = state.toJson();
     List<Write> rows = List.copyOf(writes);
+    Instant wakeAt = hasEnded ? null : state.wakeAt(context.clock().instant(), row.expiresAt());
     Long wake = wakeAt == null ? null : Columns.nanos(wakeAt);
     boolean isStored =
         context.call(
@@ -245,8 +282,8 @@ final class Parent {
                   batch.execute(
                           sql("save_parent"),
                           wake,
-                          state.stop == null ? 0 : 1,
-                          isReusable ? 1 : 0,
+                          state.stop() == null ? 0 : 1,
+                          hasEnded && state.keepsList() ? 1 : 0,
                           next,
                           id(),
                           version)
@@ -281,22 +318,11 @@ final class Parent {
     if (row.depth() > MAX_DEPTH) {
       throw new RefusedException("a tree has at most %s levels of children".formatted(MAX_DEPTH));
     }
-    ChildList entries = new ChildList(list, spec.type(), 0);
-    long payloads = 0;
-    try {
-      for (Child child; state.listed <= JobTrees.MAX_JOBS && (child = entries.next()) != null; ) {
-        check(child);
-        payloads += child.payload().size();
-      }
-    } catch (ChildList.MalformedListException malformed) {
-      throw refusalOfEntry(String.valueOf(malformed.getMessage()));
-    }
-    state.isChecked = true;
-    state.reusesChildren = !job.job().isParent() && spec.options().retryOf() != null;
+    ListSummary summary = ListSummary.check(list, job.job(), context.policy());
+    state.checked(summary);
     // An empty list counts too, or a chain of last steps would be free.
-    int jobs = Math.max(1, state.listed);
-    // The common members of a batch are copied into each item.
-    long bytes = Math.max(list.size(), payloads);
+    int jobs = Math.max(1, summary.children());
+    long bytes = summary.bytes();
     long maxBytes = context.policy().maxTreeBytes();
     RefusedException tooLarge =
         new RefusedException(
@@ -325,30 +351,6 @@ final class Parent {
     }
   }
 
-  private void check(Child child) throws IOException {
-    if (state.hasLastStep) {
-      throw refusalOfEntry("is a last step, but others follow it");
-    }
-    boolean hasArguments = JoinedResults.areArguments(child.payload());
-    if (child.resultsIn() == null
-        ? child.isLast() && hasArguments
-        : !child.isLast() || !hasArguments) {
-      throw refusalOfEntry(
-          "needs resultsIn exactly if it is a last step whose payload is an object of further"
-              + " arguments");
-    }
-    Optional<String> refusal = context.policy().refusal(job.job(), child);
-    if (refusal.isPresent()) {
-      throw refusalOfEntry(refusal.get());
-    }
-    state.hasLastStep = child.isLast();
-    state.listed += child.isLast() ? 0 : 1;
-  }
-
-  private RefusedException refusalOfEntry(String reason) {
-    return new RefusedException("entry %s %s".formatted(state.listed + 1, reason));
-  }
-
   /**
    * Commits with a further entry of the parent's own history. The job is claimed only within that
    * transaction, and only after the other writes of its group have read. A comparison of the {@link
@@ -363,45 +365,54 @@ final class Parent {
               first -> first.execute(sql("claim_parent"), context.self().toString(), id()));
           context.backend().jobs().update(batch, change);
         });
-    commit();
+    commit(event instanceof JobEvent.Concluded);
     var _ = job.written(change);
   }
 
   // Making children
 
-  /** Makes the next portion of the listed children, and returns whether more are left. */
-  private boolean expand() throws IOException {
-    if (state.made >= state.listed) {
-      return false;
-    }
-    int end = Math.min(state.listed, state.made + PORTION);
-    Map<Integer, Job> earlier = earlierChildren(state.made, end);
+  private void expand() throws IOException {
+    int place = state.made();
+    int end = Math.min(state.listed(), place + PORTION);
+    Map<Integer, Job> earlier = earlierChildren(place, end);
     JobOptions earlierOptions = earlierOptions();
-    ChildList entries = new ChildList(list(), spec.type(), state.offset);
-    List<JobId> adopted = new ArrayList<>();
-    for (long bytes = 0; state.made < end && bytes < PORTION_BYTES; ) {
+    ChildList entries = new ChildList(list(), spec.type(), state.offset());
+    for (long bytes = 0; place < end && bytes < PORTION_BYTES; ) {
       Child child = requireNonNull(entries.next());
-      Job before = earlier.get(state.made + 1);
-      if (before != null && before.status() == JobStatus.SUCCEEDED) {
-        adopted.add(before.id());
-        link(++state.made, before.id());
-      } else {
-        link(++state.made, insert(grouped(retried(child, before, earlierOptions))));
+      Job before = earlier.get(++place);
+      if (!adopt(place, before)) {
+        link(place, insert(grouped(retried(child, before, earlierOptions))));
       }
       bytes += child.payload().size();
     }
-    state.offset = entries.offset();
-    if (!adopted.isEmpty()) {
-      writes.add(batch -> batch.add(sql("adopt_children"), id(), anyOf(adopted)));
-    }
+    state.expanded(place - state.made(), entries.offset());
     commit();
-    return state.made < state.listed;
+  }
+
+  private void inherit() {
+    int place = state.made();
+    Map<Integer, Job> earlier = earlierChildren(place, Math.min(state.listed(), place + PORTION));
+    while (adopt(place + 1, earlier.get(place + 1))) {
+      place++;
+    }
+    state.inherited(place - state.made());
+    commit();
+  }
+
+  /** Makes an earlier child ours, or returns false if it is gone or has to run again. */
+  private boolean adopt(int place, @Nullable Job earlier) {
+    if (earlier == null || !state.adopts(earlier.status())) {
+      return false;
+    }
+    link(place, earlier.id());
+    writes.add(batch -> batch.add(sql("adopt_child"), Columns.id(earlier.id()), id()));
+    return true;
   }
 
   /** The children of the job that this one retries, by their places. */
   private Map<Integer, Job> earlierChildren(int after, int end) {
     Map<Integer, Job> byPlace = new HashMap<>();
-    if (state.reusesChildren) {
+    if (isRetry()) {
       List<JobId> ids = childrenBetween(requireNonNull(spec.options().retryOf()), after, end);
       tables.findAll(ids).forEach((id, child) -> byPlace.put(after + 1 + ids.indexOf(id), child));
     }
@@ -471,23 +482,22 @@ final class Parent {
 
   // Children that end
 
-  /** Cancels the next portion of the children, and returns whether more are left. */
-  private boolean cancelChildren() {
-    int end = Math.min(state.lastPlace(), state.cancelledUpTo + PORTION);
-    if (end > state.cancelledUpTo) {
-      String reason =
-          "Its parent %s has ended. %s".formatted(spec.id(), requireNonNull(state.stop).detail());
-      for (JobId child : childrenBetween(spec.id(), state.cancelledUpTo, end)) {
-        writes.add(batch -> batch.add(tables.sql("cancel_job"), Columns.id(child), reason));
-      }
-      state.cancelledUpTo = end;
-      commit();
-      context.backend().wake();
+  private void cancelChildren() {
+    int end = Math.min(state.lastPlace(), state.cancelledUpTo() + PORTION);
+    String reason =
+        "Its parent %s has ended. %s".formatted(spec.id(), requireNonNull(state.stop()).detail());
+    for (JobId child : childrenBetween(spec.id(), state.cancelledUpTo(), end)) {
+      writes.add(batch -> batch.add(tables.sql("cancel_job"), Columns.id(child), reason));
     }
-    return end < state.lastPlace();
+    state.childrenCancelled(end);
+    commit();
+    context.backend().wake();
   }
 
-  private void count() throws IOException {
+  private void count() {
+    if (state.lastPlace() == 0) {
+      return;
+    }
     RowMapper<Uncounted> mapper =
         (it, _) ->
             new Uncounted(
@@ -497,22 +507,7 @@ final class Parent {
                 it.getInt("place"));
     for (Uncounted child :
         context.call(batch -> batch.query(sql("uncounted_children"), mapper, id(), PORTION))) {
-      boolean isShown = child.place() <= state.made;
-      if (!isShown) {
-        state.hasLastStepEnded = true;
-      } else if (child.outcome() == JobStatus.SUCCEEDED) {
-        state.succeeded++;
-      } else {
-        state.failed++;
-      }
-      boolean isReal = child.outcome() != JobStatus.CANCELLED;
-      if (child.outcome() != JobStatus.SUCCEEDED
-          && (state.firstFailed == null || (isReal && !state.hasRealFailure))) {
-        state.firstFailed = child.job();
-        state.hasRealFailure = isReal;
-      }
-      state.bytes += child.bytes() + ROW_BYTES;
-      int sequence = isShown ? ++state.sequence : -1;
+      int sequence = state.ended(child.job(), child.outcome(), child.bytes() + ROW_BYTES);
       writes.add(
           batch -> {
             batch.add(sql("mark_counted"), (Object) Columns.id(child.job()));
@@ -523,29 +518,21 @@ final class Parent {
 
   // The end
 
-  private void conclude() throws IOException {
-    if (state.stop != null) {
-      end(state.stop, null);
-    } else if (state.firstFailed != null) {
-      end(failureOf(state.firstFailed), null);
-    } else if (state.lastStep != null) {
-      end(null, context.trees().resultOf(state.lastStep));
-    } else if (state.hasLastStep) {
-      Child last = requireNonNull(new ChildList(list(), spec.type(), state.offset).next());
-      Job before = earlierChildren(state.made, state.made + 1).get(state.made + 1);
-      JobId step =
-          insert(
-              retried(
-                  new Child(last.type(), join(last.resultsIn(), last.payload()), last.options()),
-                  before,
-                  earlierOptions()));
-      state.lastStep = step;
-      link(state.lastPlace(), step);
-      wakeAt = row.expiresAt();
-      commit();
-    } else {
-      end(null, join(null, spec.payload()));
+  private void join() throws IOException {
+    if (!requireNonNull(state.summary()).hasLastStep()) {
+      end(null, joinedResults(null, spec.payload()));
+      return;
     }
+    int place = state.made() + 1;
+    Child listed = requireNonNull(new ChildList(list(), spec.type(), state.offset()).next());
+    Child last =
+        new Child(
+            listed.type(), joinedResults(listed.resultsIn(), listed.payload()), listed.options());
+    JobId step =
+        insert(retried(last, earlierChildren(place - 1, place).get(place), earlierOptions()));
+    link(place, step);
+    state.lastStepMade(step);
+    commit();
   }
 
   private Failure failureOf(JobId first) {
@@ -553,23 +540,33 @@ final class Parent {
     Failure failure = SqlJobTrees.failureOf(child);
     String error = Optional.ofNullable(child).flatMap(Job::error).orElse(failure.detail());
     String where =
-        state.failed == 0
+        first.equals(state.lastStep())
             ? "The last step has failed, which is job %s.".formatted(first)
             : "%s of %s children have failed, first job %s."
-                .formatted(state.failed, state.listed, first);
+                .formatted(state.counts(0).failed(), state.listed(), first);
     return new Failure(FailureCode.WORK_FAILED, error + "\n" + where, failure.retryable());
   }
 
   /** Stores the results of the children as one content. */
-  private Content join(@Nullable String member, Content arguments) throws IOException {
+  private Content joinedResults(@Nullable String member, Content arguments) throws IOException {
     try (Spool.Scope files = context.spool().open();
         JoinedResults joined = new JoinedResults(files, member)) {
-      for (int place = 0; place < state.made; place += SqlJobTrees.PAGE) {
+      for (int place = 0; place < state.made(); place += SqlJobTrees.PAGE) {
         for (JobTrees.Ended child : context.trees().inOrder(spec.id(), place)) {
           joined.add(child.result().get());
         }
       }
       return context.backend().jobs().keep(joined.finish(arguments));
+    }
+  }
+
+  private void end() {
+    if (state.stop() != null) {
+      end(state.stop(), null);
+    } else if (state.firstFailed() != null) {
+      end(failureOf(state.firstFailed()), null);
+    } else {
+      end(null, context.trees().resultOf(requireNonNull(state.lastStep())));
     }
   }
 
@@ -609,14 +606,13 @@ final class Parent {
             job.job().attempts().size(),
             failure,
             receipt,
-            delivery == null || !state.isChecked ? 0 : delivery.reward());
-    isReusable = failure != null && failure.code() != FailureCode.INTERNAL && state.isChecked;
-    Content kept = isReusable && !spec.isBatch() ? list() : result;
+            delivery == null || state.summary() == null ? 0 : delivery.reward());
+    Content kept = state.keepsList() && !spec.isBatch() ? list() : result;
     if (kept != null && kept.bytes().isDamaged()) {
       throw new UncheckedIOException(new DamagedDataException("the list or the result is damaged"));
     }
-    wakeAt = null;
-    writes.add(batch -> batch.afterRows(last -> last.execute(sql("add_size"), state.bytes, id())));
+    writes.add(
+        batch -> batch.afterRows(last -> last.execute(sql("add_size"), state.bytes(), id())));
     record(new JobEvent.Concluded(spec.id(), context.clock().instant(), outcome), kept);
     context.backend().concluded(job.job());
     context.backend().announce(spec.id());
@@ -637,51 +633,11 @@ final class Parent {
         };
   }
 
-  /** Deletes some children of a parent that is gone, and returns them. Its own row goes last. */
-  private static List<JobId> deleteChildren(Context context, JobId parent, WriteBatch batch)
-      throws SQLException {
-    SqlJobTrees trees = context.trees();
-    byte[] id = Columns.id(parent);
-    var next =
-        batch.query(
-            trees.sql("next_to_delete"),
-            (row, _) -> Map.entry(Columns.job(row, "job"), row.getBoolean("is_own")),
-            id,
-            SqlJobTrees.PAGE);
-    List<JobId> own =
-        new ArrayList<>(next.stream().filter(Map.Entry::getValue).map(Map.Entry::getKey).toList());
-    own.removeAll(context.tables().lockedElsewhere(batch, own));
-    List<JobId> deleted = context.tables().delete(batch, own);
-    List<JobId> unlinked = new ArrayList<>(deleted);
-    next.stream().filter(it -> !it.getValue()).forEach(it -> unlinked.add(it.getKey()));
-    batch.execute(
-        trees.sql("delete_children"),
-        id,
-        context.database().dialect().anyOf(unlinked),
-        id,
-        SqlJobTrees.PAGE);
-    if (next.isEmpty()) {
-      batch.execute(trees.sql("delete_fan_out"), (Object) id);
-    }
-    // A child that is locked or still awaited must not cause a busy loop.
-    Instant again =
-        context.clock().instant().plusSeconds(unlinked.isEmpty() && !next.isEmpty() ? 1 : 0);
-    batch.execute(
-        context.tables().sql("wake_parents"),
-        Columns.nanos(again),
-        context.database().dialect().anyOf(List.of(parent)));
-    return deleted;
-  }
-
   private byte[] id() {
     return Columns.id(spec.id());
   }
 
   private String sql(String name) {
     return context.trees().sql(name);
-  }
-
-  private String anyOf(List<JobId> jobs) {
-    return context.database().dialect().anyOf(jobs);
   }
 }

@@ -1,12 +1,12 @@
 package io.grapevine.storage.jobs;
 
 import io.grapevine.coordination.loop.PeriodicTask;
+import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.JobId;
 import io.grapevine.storage.sql.Columns;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -116,9 +116,10 @@ final class ParentWatch implements AutoCloseable {
               .submit(
                   batch ->
                       batch.execute(
-                          context.tables().sql("wake_parents"),
+                          context.trees().sql("block_parent"),
                           again,
-                          context.database().dialect().anyOf(List.of(parent))));
+                          obstacle(failure),
+                          Columns.id(parent)));
     } finally {
       CompletableFuture.delayedExecutor(delay.toMillis(), TimeUnit.MILLISECONDS)
           .execute(
@@ -127,6 +128,18 @@ final class ParentWatch implements AutoCloseable {
                 task.wake();
               });
     }
+  }
+
+  /** Clients read this, so it leaves the details of the store to the log. */
+  private static String obstacle(Exception failure) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof Spool.FullException) {
+        return "The disk of the requester has no room for its children or their results. Free some"
+            + " space, or cancel the job.";
+      }
+    }
+    return "The requester cannot store its children or their results, and keeps trying. Its log"
+        + " says why.";
   }
 
   @Override

@@ -11,8 +11,11 @@ import io.grapevine.job.data.Digest;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Statements;
+import io.grapevine.storage.sql.WriteBatch;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.core.RowMapper;
 
 /**
- * Reads the children of parents. The statements are in {@code trees.sql}. Safe for use by many
- * threads.
+ * Reads and deletes the children of parents. The statements are in {@code trees.sql}. Safe for use
+ * by many threads.
  */
 final class SqlJobTrees implements JobTrees {
   /** The most children that one query returns with their results. */
@@ -51,15 +54,7 @@ final class SqlJobTrees implements JobTrees {
   @Override
   public Counts counts(JobId parent) {
     RowMapper<Counts> mapper =
-        (row, _) -> {
-          ParentState it = ParentState.of(row.getString("state"));
-          return new Counts(
-              it.isChecked ? it.listed : 0,
-              it.lastStep == null ? row.getInt("running") : 0,
-              it.succeeded,
-              it.failed,
-              it.lastStep);
-        };
+        (row, _) -> ParentState.of(row.getString("state")).counts(row.getInt("running"));
     return query("count_children", mapper, (Object) Columns.id(parent)).stream()
         .findFirst()
         .orElse(Counts.NONE);
@@ -126,5 +121,40 @@ final class SqlJobTrees implements JobTrees {
   public Optional<JobId> firstUnfinished(JobId parent) {
     return query("first_unfinished", JobTables::id, (Object) Columns.id(parent)).stream()
         .findFirst();
+  }
+
+  @Override
+  public Optional<String> obstacle(JobId parent) {
+    return query("obstacle_of", (row, _) -> row.getString("obstacle"), (Object) Columns.id(parent))
+        .stream()
+        .findFirst();
+  }
+
+  /** Deletes some children of a parent that is gone, and returns them. Its own row goes last. */
+  List<JobId> deleteChildren(WriteBatch batch, JobId parent, Instant now) throws SQLException {
+    byte[] id = Columns.id(parent);
+    var next =
+        batch.query(
+            sql("next_to_delete"),
+            (row, _) -> Map.entry(Columns.job(row, "job"), row.getBoolean("is_own")),
+            id,
+            PAGE);
+    List<JobId> own =
+        new ArrayList<>(next.stream().filter(Map.Entry::getValue).map(Map.Entry::getKey).toList());
+    own.removeAll(tables.lockedElsewhere(batch, own));
+    List<JobId> deleted = tables.delete(batch, own);
+    List<JobId> unlinked = new ArrayList<>(deleted);
+    next.stream().filter(it -> !it.getValue()).forEach(it -> unlinked.add(it.getKey()));
+    batch.execute(sql("delete_children"), id, database.dialect().anyOf(unlinked), id, PAGE);
+    if (next.isEmpty()) {
+      batch.execute(sql("delete_fan_out"), (Object) id);
+    }
+    // A child that is locked or still awaited must not cause a busy loop.
+    Instant again = now.plusSeconds(unlinked.isEmpty() && !next.isEmpty() ? 1 : 0);
+    batch.execute(
+        tables.sql("wake_parents"),
+        Columns.nanos(again),
+        database.dialect().anyOf(List.of(parent)));
+    return deleted;
   }
 }

@@ -20,11 +20,23 @@ UNION ALL SELECT id FROM (
     AND (SELECT stopping = 0 AND ${is_mine} FROM fan_outs WHERE job = id) ORDER BY submitted_at LIMIT 100) cancelled
 
 -- name: load_parent
-SELECT root, depth, fan_outs.version AS version, state, id IS NULL AS is_deleted, waits_for = 'CHILDREN' AS is_waiting, cancellation, expires_at
+SELECT root, depth, fan_outs.version AS version, state, fan_outs.requester AS requester, obstacle,
+  id IS NULL AS is_deleted, waits_for = 'CHILDREN' AS is_waiting, cancellation, expires_at
 FROM fan_outs LEFT JOIN jobs ON id = job WHERE job = ?
 
 -- name: save_parent
-UPDATE fan_outs SET version = version + 1, wake_at = ?, stopping = ?, reusable = ?, state = ? WHERE job = ? AND version = ?
+UPDATE fan_outs SET version = version + 1, wake_at = ?, stopping = ?, reusable = ?, state = ?, obstacle = NULL
+WHERE job = ? AND version = ?
+
+-- name: take_over_parent
+UPDATE fan_outs SET version = version + 1, requester = ? WHERE job = ? AND version = ? AND ${is_mine}
+
+-- name: block_parent
+-- It leaves the version alone, because another requester may have taken the parent over.
+UPDATE fan_outs SET wake_at = ?, obstacle = ? WHERE job = ? AND wake_at IS NOT NULL
+
+-- name: obstacle_of
+SELECT obstacle FROM fan_outs WHERE job = ? AND obstacle IS NOT NULL
 
 -- name: grow_tree
 UPDATE fan_outs SET tree_jobs = tree_jobs + ?, tree_bytes = tree_bytes + ? WHERE job = ? AND tree_jobs <= ? AND tree_bytes <= ?
@@ -39,8 +51,8 @@ UPDATE jobs SET content_size = content_size + ? WHERE id = ?
 INSERT INTO children (parent, place, job)
 SELECT * FROM ${rows parent bytea, place integer, job bytea}
 
--- name: adopt_children
-UPDATE jobs SET parent = ?, counted = NULL WHERE id ${anyOf}
+-- name: adopt_child
+UPDATE jobs SET parent = given.parent, counted = NULL FROM ${rows id bytea, parent bytea} WHERE jobs.id ${equals given.id}
 
 -- name: children_between
 SELECT job FROM children WHERE parent = ? AND place > ? AND place <= ? ORDER BY place

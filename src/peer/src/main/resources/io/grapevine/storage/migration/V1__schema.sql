@@ -110,6 +110,7 @@ CREATE TABLE fan_outs (
   reusable   INTEGER  NOT NULL DEFAULT 0, -- 1 if it has failed, and has kept its list for a retry
   tree_jobs  BIGINT   NOT NULL DEFAULT 0, -- of a root: the entries and the bytes of all lists below it
   tree_bytes BIGINT   NOT NULL DEFAULT 0,
+  obstacle   TEXT,              -- why its latest step has failed
   state      TEXT     NOT NULL DEFAULT '{}'
 );
 CREATE INDEX fan_outs_by_time ON fan_outs (wake_at) WHERE wake_at IS NOT NULL;

@@ -36,6 +36,7 @@ import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.ledger.WorkRole;
 import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.Networks;
 import io.grapevine.network.TestPeer;
 import io.grapevine.storage.sql.Database;
@@ -226,12 +227,16 @@ abstract class JobTreesContract {
   }
 
   @Test
-  void parentOfARequesterThatIsGoneIsEndedByAnother() throws IOException {
+  void parentOfARequesterThatIsGoneIsTakenOverByOneOther() throws IOException {
     JobId parent = waiting(split(echoes(2) + LAST));
     identity = KeyPair.generate(new SecureRandom());
     restart();
-    tend();
+    commitOnce(parent);
 
+    turn(KeyPair.generate(new SecureRandom()).peerId(), parent, policy());
+
+    assertThat(rows("children")).isZero();
+    tend();
     assertResult(parent, "[1,2]");
   }
 
@@ -483,6 +488,62 @@ abstract class JobTreesContract {
   }
 
   @Test
+  void retryOfACancelledParentRepeatsItsCancelledChildren() throws Exception {
+    tend();
+    JobId parent = split(UNSERVED);
+    await(() -> children(parent).size() == 1);
+    peer.coordination.cancel(parent, "enough");
+
+    JobId retry = retryCancelled(parent);
+
+    await(() -> children(retry).size() == 1);
+    assertThat(children(retry).getFirst().spec().options().retryOf())
+        .isEqualTo(children(parent).getFirst().id());
+  }
+
+  @Test
+  void retryThatIsCancelledAtOnceMakesNoChildAndLosesNoSuccess() throws Exception {
+    tend();
+    failing.add("2");
+    JobId parent = split(echoes(3));
+    ended(parent);
+    restart();
+    JobId retry = mend(parent, JobOptions.DEFAULTS);
+    peer.coordination.cancelAll(List.of(job(retry).spec()), "enough");
+    tend();
+    ended(retry);
+    assertThat(rows("jobs")).isEqualTo(5);
+    assertThat(peer.coordination.delete(List.of(parent))).containsExactly(parent);
+    await(() -> rows("fan_outs") == 1);
+
+    assertResult(retryCancelled(retry), "[1,2,3]");
+    assertThat(runs).containsExactly("2");
+  }
+
+  @Test
+  void retryThatCannotMakeItsChildrenSaysWhyAndCanBeCancelled() throws Exception {
+    tend();
+    failing.add("1");
+    JobId parent = split(echoes(2));
+    ended(parent);
+    restart();
+    JobId retry = mend(parent, JobOptions.DEFAULTS);
+    ChildPolicy full =
+        before(
+            "entry",
+            () -> {
+              throw new UncheckedIOException(new Spool.FullException(1, null));
+            });
+    storageOf(store).startParentWatch(full, PeerSettings.spool());
+    await(() -> store.trees().obstacle(retry).orElse("").contains("no room"));
+
+    peer.coordination.cancelAll(List.of(job(retry).spec()), "enough");
+
+    assertThat(ended(retry).status()).isEqualTo(JobStatus.CANCELLED);
+    assertThat(store.trees().obstacle(retry)).isEmpty();
+  }
+
+  @Test
   void retryAlsoMendsASuccessorThatIsABatch() throws Exception {
     tend();
     failing.add("2");
@@ -601,10 +662,14 @@ abstract class JobTreesContract {
   }
 
   private void turn(JobId parent, ChildPolicy policy) {
+    turn(peer.id(), parent, policy);
+  }
+
+  private void turn(PeerId requester, JobId parent, ChildPolicy policy) {
     try {
       Parent.takeStep(
           new Parent.Context(
-              peer.id(),
+              requester,
               store.backend,
               tables(),
               (SqlJobTrees) store.trees(),
@@ -660,6 +725,11 @@ abstract class JobTreesContract {
     failing.clear();
     runs.clear();
     return new Retries(store).retry(job(dead), changes, this::submit);
+  }
+
+  private JobId retryCancelled(JobId cancelled) throws Retries.NotRetriedException {
+    assertThat(ended(cancelled).status()).isEqualTo(JobStatus.CANCELLED);
+    return new Retries(store).retry(job(cancelled), JobOptions.DEFAULTS, this::submit);
   }
 
   static String echoes(int count) {

@@ -7,10 +7,10 @@ INSERT INTO "children" VALUES(X'0000000000007000800000000000000A',1,X'0000000000
 INSERT INTO "children" VALUES(X'0000000000007000800000000000000A',2,X'0000000000007000800000000000000C',0);
 CREATE TABLE content_parts ( content BLOB NOT NULL, place INTEGER NOT NULL, checksum BIGINT NOT NULL, part BLOB NOT NULL, PRIMARY KEY (content, place) );
 CREATE TABLE content_users ( content BLOB NOT NULL, job BLOB NOT NULL, PRIMARY KEY (content, job) ) WITHOUT ROWID;
-CREATE TABLE fan_outs ( job BLOB NOT NULL PRIMARY KEY, root BLOB NOT NULL, depth INTEGER NOT NULL, requester TEXT NOT NULL, version BIGINT NOT NULL DEFAULT 0, wake_at BIGINT, stopping INTEGER NOT NULL DEFAULT 0, reusable INTEGER NOT NULL DEFAULT 0, tree_jobs BIGINT NOT NULL DEFAULT 0, tree_bytes BIGINT NOT NULL DEFAULT 0, state TEXT NOT NULL DEFAULT '{}' );
-INSERT INTO "fan_outs" VALUES(X'0000000000007000800000000000000A',X'0000000000007000800000000000000A',1,'12CyoMSHDH3yWgFpJqFoMocJ3SdcK8StRBWjqtzJuiURfvQzTkMm',4,1893456060000000000,0,0,2,58,'{"bytes":1028,"cancelledUpTo":0,"failed":0,"firstFailed":null,"hasLastStep":false,"hasLastStepEnded":false,"hasRealFailure":false,"isChecked":true,"lastStep":null,"listed":2,"made":2,"offset":58,"reusesChildren":false,"sequence":1,"stop":null,"succeeded":1}');
+CREATE TABLE fan_outs ( job BLOB NOT NULL PRIMARY KEY, root BLOB NOT NULL, depth INTEGER NOT NULL, requester TEXT NOT NULL, version BIGINT NOT NULL DEFAULT 0, wake_at BIGINT, stopping INTEGER NOT NULL DEFAULT 0, reusable INTEGER NOT NULL DEFAULT 0, tree_jobs BIGINT NOT NULL DEFAULT 0, tree_bytes BIGINT NOT NULL DEFAULT 0, obstacle TEXT, state TEXT NOT NULL DEFAULT '{}' );
+INSERT INTO "fan_outs" VALUES(X'0000000000007000800000000000000A',X'0000000000007000800000000000000A',1,'12CyoMSHDH3yWgFpJqFoMocJ3SdcK8StRBWjqtzJuiURfvQzTkMm',3,1893456060000000000,0,0,2,58,NULL,'{"bytes":1028,"cancelledUpTo":0,"failed":0,"firstFailed":null,"lastStep":null,"made":2,"offset":58,"open":1,"phase":"WAITING","stop":null,"succeeded":1,"summary":{"children":2,"hasLastStep":false,"bytes":58}}');
 CREATE TABLE grapevine_migrations (module TEXT NOT NULL, version INTEGER NOT NULL, oldest INTEGER NOT NULL, checksum TEXT NOT NULL, applied_by TEXT NOT NULL, PRIMARY KEY (module, version));
-INSERT INTO "grapevine_migrations" VALUES('storage',1,1,'9d1f959e08365a6d3d9447f28409683b3a5b74d801358d39cfcd7dadca555fb6','development');
+INSERT INTO "grapevine_migrations" VALUES('storage',1,1,'aa3824c4b7ae67f7eab213e1a54cde2abd3891a5b0a803b73f8089ff0454ebe8','development');
 CREATE TABLE job_arrivals ( job BLOB NOT NULL PRIMARY KEY, key_name TEXT, fingerprint BLOB, concurrency_key TEXT, tried_at BIGINT NOT NULL ) WITHOUT ROWID;
 CREATE TABLE job_keys ( name TEXT NOT NULL PRIMARY KEY, fingerprint BLOB NOT NULL, job BLOB NOT NULL, client TEXT NOT NULL, submitted_at BIGINT NOT NULL, outcome TEXT, finished_at BIGINT ) WITHOUT ROWID;
 INSERT INTO "job_keys" VALUES('3 ada order-7',X'5427634F7F7E42D36E981C06F5834139593183FD322D030C641CA5E55431E542',X'00000000000070008000000000000006','ada',1893456000000000000,NULL,NULL);
@@ -60,7 +60,7 @@ CREATE TABLE ledger_horizons ( requester TEXT NOT NULL, job BLOB NOT NULL, PRIMA
 CREATE TABLE ledger_jobs ( scope BIGINT NOT NULL, job BLOB NOT NULL, envelope BIGINT NOT NULL, PRIMARY KEY (scope, job) ) WITHOUT ROWID;
 CREATE TABLE ledger_totals ( role TEXT NOT NULL, peer TEXT NOT NULL, jobs BIGINT NOT NULL, run_time BIGINT NOT NULL, payload_bytes BIGINT NOT NULL, result_bytes BIGINT NOT NULL, PRIMARY KEY (role, peer) );
 CREATE TABLE owners ( peer TEXT NOT NULL PRIMARY KEY, epoch BIGINT NOT NULL, lease_until BIGINT NOT NULL, fenced INTEGER NOT NULL, network TEXT, schedules TEXT, addresses TEXT );
-INSERT INTO "owners" VALUES('12CyoMSHDH3yWgFpJqFoMocJ3SdcK8StRBWjqtzJuiURfvQzTkMm',1798756904816,0,1,NULL,NULL,NULL);
+INSERT INTO "owners" VALUES('12CyoMSHDH3yWgFpJqFoMocJ3SdcK8StRBWjqtzJuiURfvQzTkMm',1798760719336,0,1,NULL,NULL,NULL);
 CREATE TABLE peer_names ( peer TEXT NOT NULL PRIMARY KEY, name TEXT NOT NULL, last_seen BIGINT NOT NULL, departed INTEGER NOT NULL ) WITHOUT ROWID;
 CREATE TABLE queue_starts ( type TEXT NOT NULL, at BIGINT NOT NULL, starts INTEGER NOT NULL, PRIMARY KEY (type, at) ) WITHOUT ROWID;
 CREATE TABLE queues ( type TEXT NOT NULL PRIMARY KEY, paused INTEGER NOT NULL DEFAULT 0, changed_at BIGINT, rate_jobs INTEGER, rate_per BIGINT, reward BIGINT NOT NULL DEFAULT 0, attempt_timeout BIGINT, max_attempts INTEGER, backoff_initial BIGINT, backoff_max BIGINT ) WITHOUT ROWID;

@@ -77,6 +77,14 @@ final class JobViews {
 
   /** Like {@link #stored}, but asks the scheduler why the job waits if it is in the queue. */
   private Circumstances circumstances(Job job) {
+    // A batch or a retry has its list before it counts as a parent.
+    boolean mayHaveList =
+        job.isParent() || job.spec().isBatch() || job.spec().options().retryOf() != null;
+    Optional<String> obstacle =
+        mayHaveList && job.outcome() == null ? store.trees().obstacle(job.id()) : Optional.empty();
+    if (obstacle.isPresent()) {
+      return new Circumstances(obstacle.get(), List.of(), null, null, stored(job).children());
+    }
     if (job.isParent() && job.outcome() == null) {
       // A parent without a running child waits for whatever its next child waits for.
       JobTrees.Counts children = store.trees().counts(job.id());

@@ -286,6 +286,25 @@ class BatchesTest extends RestTest {
   }
 
   @Test
+  void parentThatCannotGoOnSaysWhy() throws Exception {
+    service.given(submitted(ID));
+    service.happens(new JobEvent.FannedOut(ID, JobSamples.START, null, null));
+    service.givenTrees(
+        new StubJobTrees() {
+          @Override
+          public Optional<String> obstacle(JobId parent) {
+            return Optional.of("The disk is full.");
+          }
+        });
+
+    for (String path : List.of("/api/v1/jobs/", "/api/v1/batches/")) {
+      assertThat(json(get(path + ID)).path("waitsFor").asString(""))
+          .as(path)
+          .isEqualTo("The disk is full.");
+    }
+  }
+
+  @Test
   void resultsAreStreamed() throws Exception {
     service.given(submitted(ID));
     service.givenChildren(

@@ -1,0 +1,71 @@
+package io.grapevine.storage.jobs;
+
+import io.grapevine.coordination.Child;
+import io.grapevine.coordination.ChildList;
+import io.grapevine.coordination.ChildPolicy;
+import io.grapevine.coordination.JobTrees;
+import io.grapevine.coordination.JoinedResults;
+import io.grapevine.job.Content;
+import io.grapevine.job.Job;
+import java.io.IOException;
+import java.util.Optional;
+
+/**
+ * What the check of a list of children has found.
+ *
+ * @param children without the last step
+ * @param bytes of the list or of its payloads, whichever is more. The common members of a batch are
+ *     copied into each item.
+ */
+record ListSummary(int children, boolean hasLastStep, long bytes) {
+
+  /** The list is invalid or too large, so its parent fails for good. */
+  static final class RefusedException extends RuntimeException {
+    RefusedException(String detail) {
+      super(detail);
+    }
+  }
+
+  /**
+   * Reads a list, and stops once it has more than {@link JobTrees#MAX_JOBS} children.
+   *
+   * @throws RefusedException at the first wrong entry
+   */
+  static ListSummary check(Content list, Job parent, ChildPolicy policy) throws IOException {
+    ChildList entries = new ChildList(list, parent.spec().type(), 0);
+    int children = 0;
+    boolean hasLastStep = false;
+    long payloads = 0;
+    try {
+      for (Child child; children <= JobTrees.MAX_JOBS && (child = entries.next()) != null; ) {
+        Optional<String> refusal =
+            hasLastStep
+                ? Optional.of("is a last step, but others follow it")
+                : refusal(parent, child, policy);
+        if (refusal.isPresent()) {
+          throw refused(children + 1, refusal.get());
+        }
+        hasLastStep = child.isLast();
+        children += hasLastStep ? 0 : 1;
+        payloads += child.payload().size();
+      }
+    } catch (ChildList.MalformedListException malformed) {
+      throw refused(children + 1, String.valueOf(malformed.getMessage()));
+    }
+    return new ListSummary(children, hasLastStep, Math.max(list.size(), payloads));
+  }
+
+  private static Optional<String> refusal(Job parent, Child child, ChildPolicy policy)
+      throws IOException {
+    boolean needsResultsIn = child.isLast() && JoinedResults.areArguments(child.payload());
+    return needsResultsIn == (child.resultsIn() != null)
+        ? policy.refusal(parent, child)
+        : Optional.of(
+            "needs resultsIn exactly if it is a last step whose payload is an object of further"
+                + " arguments");
+  }
+
+  private static RefusedException refused(int place, String reason) {
+    return new RefusedException("entry %s %s".formatted(place, reason));
+  }
+}
