@@ -7,6 +7,7 @@ import io.grapevine.limits.BoundedMap;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.AttemptHolders;
+import io.grapevine.worker.WorkerEvent;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
@@ -120,6 +121,23 @@ final class IncomingAttempts {
         }
       }
     }
+  }
+
+  /**
+   * Confirms an award on its latest channel. After a cut link, an older presentation can reach the
+   * core when that channel has already ended. The core must then hear of the loss again, or a
+   * stopping worker would wait for an acknowledgement that never comes.
+   */
+  void confirm(Assignment assignment, boolean needsPayload) {
+    IncomingAttempt attempt;
+    synchronized (holders) {
+      attempt = attempts.get(assignment);
+      if (attempt == null) {
+        context.events().workerEvent(new WorkerEvent.RequesterLost(assignment));
+        return;
+      }
+    }
+    attempt.confirm(needsPayload);
   }
 
   /** Gives an attempt to a channel, in place of its earlier one; null if that one keeps it. */

@@ -147,7 +147,7 @@ public final class Libp2pJobNetwork implements JobNetwork {
       case WorkerEffect.SendRefusal(var to, var refusal) ->
           answerOffer(to, new BidMessage.Refused(refusal));
       case WorkerEffect.ConfirmAward(var to, var needsPayload) ->
-          incoming.with(to, attempt -> attempt.confirm(needsPayload));
+          incoming.confirm(to, needsPayload);
       case WorkerEffect.DeclineAward(var to, var reason, var detail) ->
           incoming.with(to, attempt -> attempt.decline(reason, detail));
       case WorkerEffect.SendHeartbeat(var to, var progress) ->
