@@ -42,6 +42,7 @@ public final class StoreFailures {
       throw new StoreAccessException(String.valueOf(unreadable.getMessage()), unreadable);
     } catch (DataAccessException unreachable) {
       throw new StoreAccessException(
+          StoreException.faultOf(unreachable.getMostSpecificCause()),
           "the store cannot be read: " + unreachable.getMostSpecificCause().getMessage(),
           unreachable);
     }

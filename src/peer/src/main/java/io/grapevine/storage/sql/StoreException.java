@@ -31,6 +31,16 @@ public final class StoreException extends RuntimeException {
   }
 
   /**
+   * What clients are told of an error from either driver. An application may lack SQLite's classes.
+   */
+  public static StoreFault faultOf(Throwable error) {
+    return error instanceof SQLException failure
+            && failure.getClass().getName().startsWith("org.sqlite.")
+        ? Dialect.SQLITE.forClients(failure)
+        : StoreFault.UNAVAILABLE;
+  }
+
+  /**
    * Returns the root cause's message on one line. The wrapping exceptions only repeat the SQL
    * statement.
    */
