@@ -8,9 +8,10 @@ import java.nio.file.Path;
  * reserve for work that was accepted already:
  *
  * <pre>
- * below 128 MiB  no new job is accepted
- * below  64 MiB  results wait at their workers, and the rest is for SQLite's write-ahead log
+ * below 128 MiB  no new job is accepted, and logs are dropped
+ * below  64 MiB  results wait at their workers
  * below  16 MiB  the worker is unable to work
+ * below   8 MiB  no waiting job starts, and the rest is for cancellations and deletions
  * </pre>
  *
  * @param free in bytes
@@ -46,6 +47,18 @@ public record DiskRoom(long free, long total) {
   /** The bytes that the temporary files of accepted jobs may use; negative if the disk is full. */
   public long forFiles() {
     return free - reserve() / 8;
+  }
+
+  /** Whether waiting jobs may start. Even an attempt without a result adds to its history. */
+  public boolean allowsStarts() {
+    return free >= reserve() / 16;
+  }
+
+  /**
+   * The most bytes for SQLite's write-ahead log. They are a megabyte at the edge of the reserve.
+   */
+  public long forWal() {
+    return Math.max(forNewJobs() / 16, free / 128);
   }
 
   /** Whether a store on this disk can take a result of so many bytes. */

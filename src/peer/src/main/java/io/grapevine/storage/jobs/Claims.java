@@ -181,6 +181,10 @@ final class Claims implements AutoCloseable {
 
   private synchronized void claimLanes(Map<Long, Claim> requests) {
     wanted.keySet().removeAll(requests.keySet());
+    if (!database.room().allowsStarts()) {
+      requests.keySet().forEach(this::postpone);
+      return;
+    }
     List<LaneClaim> lanes =
         requests.values().stream()
             .map(claim -> new LaneClaim(tables, queues, claim, cursors.remove(claim.lane())))
@@ -205,11 +209,15 @@ final class Claims implements AutoCloseable {
     } catch (RuntimeException | VirtualMachineError failed) {
       // The scheduler holds the lane's credit until it has an answer, so it gets one whatever
       // happens.
-      unanswered.forEach(
-          lane -> owner().report(new SchedulerEvent.Claimed(lane, List.of(), Rest.UNKNOWN)));
+      unanswered.forEach(this::postpone);
       compareAfterFailure();
       throw failed;
     }
+  }
+
+  /** Answers a claim without jobs, so that the scheduler asks again later. */
+  private void postpone(long lane) {
+    owner().report(new SchedulerEvent.Claimed(lane, List.of(), Rest.UNKNOWN));
   }
 
   private void deliver(long lane, LaneClaim.Result result) {

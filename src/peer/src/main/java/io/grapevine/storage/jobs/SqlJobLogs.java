@@ -18,6 +18,9 @@ import java.util.Optional;
 record SqlJobLogs(Database database, JobTables tables) implements JobLogs {
   @Override
   public void append(AttemptId attempt, LogPiece piece) {
+    if (database.latestRoom().forNewJobs() < piece.text().size()) {
+      return; // The reserve is for the results and outcomes of accepted jobs.
+    }
     byte[] job = Columns.id(attempt.job());
     Write write =
         batch -> {

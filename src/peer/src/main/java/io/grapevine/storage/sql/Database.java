@@ -61,7 +61,14 @@ public final class Database implements AutoCloseable {
     this.dialect = dialect;
     this.name = name;
     this.tables = reading;
-    this.writer = new GroupWriter(dialect, name, writing, config);
+    this.resource = resource;
+    this.writer =
+        new GroupWriter(
+            dialect,
+            name,
+            writing,
+            config,
+            isFile() ? connection -> SqliteFile.truncateWalIfLarge(name, connection) : _ -> {});
     this.pool = readers(config, reading, dialect);
     this.reads = JdbcClient.create(new ReadConnections(pool));
     this.notifications =
@@ -71,7 +78,6 @@ public final class Database implements AutoCloseable {
             !isPooled,
             config.readers() == 1);
     this.clock = dialect == Dialect.POSTGRESQL ? new ServerClock(pool) : InstantSource.system();
-    this.resource = resource;
   }
 
   /**
@@ -269,15 +275,21 @@ public final class Database implements AutoCloseable {
     return !(resource instanceof Connection);
   }
 
-  /** The room on the disk of an SQLite file. It may wait for a moment. */
-  public DiskRoom room() {
-    return dialect == Dialect.SQLITE && isDurable() ? gauge.current() : DiskRoom.UNKNOWN;
+  private boolean isFile() {
+    return dialect == Dialect.SQLITE && isDurable();
   }
 
-  /**
-   * SQLite reuses its free pages and its write-ahead log, so only the pages with data count as
-   * used.
-   */
+  /** The room on the disk of an SQLite file. It may wait for a moment. */
+  public DiskRoom room() {
+    return isFile() ? gauge.current() : DiskRoom.UNKNOWN;
+  }
+
+  /** Like {@link #room}, but never waits, and so may be out of date after an idle time. */
+  public DiskRoom latestRoom() {
+    return isFile() ? gauge.latest() : DiskRoom.UNKNOWN;
+  }
+
+  /** SQLite reuses its free pages, so they count as free. Its write-ahead log does not. */
   private DiskRoom measure() {
     long used =
         reads
@@ -287,9 +299,7 @@ public final class Database implements AutoCloseable {
             .query((row, _) -> row.getLong(1))
             .single();
     DiskRoom disk = DiskRoom.of(Path.of(name));
-    return new DiskRoom(
-        disk.free() + new File(name).length() + new File(name + "-wal").length() - used,
-        disk.total());
+    return new DiskRoom(disk.free() + new File(name).length() - used, disk.total());
   }
 
   /** The one clock of all peers on this database, which is that of its server if it has one. */

@@ -81,6 +81,7 @@ public final class GroupWriter implements AutoCloseable {
   private final Dialect dialect;
   private final String database;
   private final ConnectionFactory connections;
+  private final Maintenance maintenance;
   private final Duration patience;
   private final WriteQueue queue;
   private final Thread thread;
@@ -116,10 +117,23 @@ public final class GroupWriter implements AutoCloseable {
   }
 
   /**
+   * Runs on the writer's connection after each commit. If it fails, that connection is replaced.
+   */
+  @FunctionalInterface
+  interface Maintenance {
+    void run(Connection connection) throws SQLException;
+  }
+
+  /**
    * @param database its name for an operator
    */
   GroupWriter(
-      Dialect dialect, String database, ConnectionFactory connections, DatabaseConfig config) {
+      Dialect dialect,
+      String database,
+      ConnectionFactory connections,
+      DatabaseConfig config,
+      Maintenance maintenance) {
+    this.maintenance = maintenance;
     this.dialect = dialect;
     this.database = database;
     this.log = new WriteFailureLog(database);
@@ -283,6 +297,12 @@ public final class GroupWriter implements AutoCloseable {
     if (wasDisconnected) {
       wasDisconnected = false;
       reconnectListeners.forEach(Runnable::run);
+    }
+    try {
+      maintenance.run(requireNonNull(batch).connection());
+    } catch (SQLException failure) {
+      LOG.debug("The maintenance of the store {} has failed", database, failure);
+      disconnect();
     }
   }
 

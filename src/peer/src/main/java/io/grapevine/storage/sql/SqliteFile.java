@@ -1,7 +1,9 @@
 package io.grapevine.storage.sql;
 
+import io.grapevine.coordination.machine.DiskRoom;
 import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.coordination.machine.TemporaryFolders;
+import java.io.File;
 import java.io.IOException;
 import java.net.URL;
 import java.nio.channels.FileChannel;
@@ -37,6 +39,9 @@ public final class SqliteFile {
    * checkpoints copy less in total.
    */
   private static final int MAX_WAL_PAGES = 10_000;
+
+  /** How long a truncation of the WAL waits for readers. A backup may read for minutes. */
+  private static final int TRUNCATION_BUSY_MILLIS = 10;
 
   private static boolean isLoaded;
 
@@ -214,6 +219,32 @@ public final class SqliteFile {
       connection.close();
       throw failed;
     }
+  }
+
+  /**
+   * Checkpoints and truncates the write-ahead log if it is too large for a disk that is nearly
+   * full.
+   */
+  static void truncateWalIfLarge(String file, Connection writer) throws SQLException {
+    File log = new File(file + "-wal");
+    DiskRoom disk = new DiskRoom(log.getUsableSpace(), log.getTotalSpace());
+    // A file system that does not know its space reports a size of zero.
+    if (log.length() <= disk.forWal() || disk.total() == 0) {
+      return;
+    }
+    try (Statement statement = writer.createStatement()) {
+      // A checkpoint cannot run inside a transaction.
+      writer.setAutoCommit(true);
+      statement.execute("PRAGMA busy_timeout = " + TRUNCATION_BUSY_MILLIS);
+      try (Statement checkpoint = writer.createStatement()) {
+        checkpoint.execute("PRAGMA wal_checkpoint(TRUNCATE)");
+      } catch (SQLException _) {
+        // The disk is too full even for this. The connection is sound, and the next commit tries
+        // again.
+      }
+      statement.execute("PRAGMA busy_timeout = " + BUSY_MILLIS);
+    }
+    writer.setAutoCommit(false);
   }
 
   static SQLiteDataSource reading(Path file) {

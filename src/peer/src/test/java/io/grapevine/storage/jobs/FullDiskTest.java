@@ -3,14 +3,23 @@ package io.grapevine.storage.jobs;
 import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.StoreAccessException;
+import io.grapevine.coordination.machine.DiskGauge;
+import io.grapevine.coordination.machine.DiskRoom;
+import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.LogPiece;
+import io.grapevine.scheduler.SchedulerEvent.Claimed;
+import io.grapevine.scheduler.SchedulerEvent.Claimed.Rest;
+import io.grapevine.scheduler.queue.Lanes;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.testing.JobSamples;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -22,6 +31,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.test.util.ReflectionTestUtils;
 
 /** A file that may not grow any more is what a full disk looks like to SQLite. */
 class FullDiskTest {
@@ -77,6 +87,43 @@ class FullDiskTest {
     store.admit(large(number), null, null).join();
     assertThat(store.health()).isEqualTo(JobStore.Health.FINE);
     assertThat(store.unfinished()).hasSize(number);
+  }
+
+  @Test
+  void logIsDroppedInsideTheReserve() {
+    store.admit(StoredJobs.submitted(1), null, null).join();
+    AttemptId attempt = new AttemptId(job(1), 1);
+    LogPiece kept = new LogPiece(4, JobSamples.content("kept").bytes());
+
+    leaveMebibytesFree(129);
+    store.logs().append(attempt, kept);
+    leaveMebibytesFree(127);
+    store.logs().append(attempt, new LogPiece(8, JobSamples.content("lost").bytes()));
+    database.writer().submitNew(_ -> {}, 0).join();
+
+    assertThat(store.logs().read(attempt, 0)).contains(kept);
+  }
+
+  @Test
+  void waitingJobIsNotClaimedUntilTheDiskAllowsStarts() {
+    RecordingOwner owner = new RecordingOwner();
+    store.own(owner);
+    store.enqueue(StoredJobs.submitted(1), null).join();
+    var claim = StoredJobs.claim(Lanes.of(StoredJobs.submitted(1).spec()), 1);
+
+    leaveMebibytesFree(7);
+    store.claim(claim);
+    assertThat(owner.await(Claimed.class, it -> it.rest() == Rest.UNKNOWN).jobs()).isEmpty();
+
+    leaveMebibytesFree(8);
+    store.claim(claim);
+    assertThat(owner.await(Claimed.class, it -> it.rest() != Rest.UNKNOWN).jobs()).hasSize(1);
+  }
+
+  private void leaveMebibytesFree(long mebibytes) {
+    DiskRoom room = new DiskRoom(mebibytes << 20, 1 << 30);
+    ReflectionTestUtils.setField(database, "gauge", new DiskGauge(() -> room));
+    await().until(database::room, room::equals);
   }
 
   /** The writer's connections know the limit, and one that failed is replaced. */

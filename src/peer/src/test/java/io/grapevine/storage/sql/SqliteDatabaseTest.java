@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.grapevine.coordination.machine.DiskRoom;
 import java.io.File;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,20 +60,48 @@ class SqliteDatabaseTest extends DatabaseContract {
 
   @Test
   @Tag("slow")
-  void freePagesAndTheLogCountAsRoom() {
+  void freePagesCountAsRoomButTheLogDoesNot() {
     Path file = directory.resolve("room.db");
     String fill = "INSERT INTO store_facts VALUES ('a', zeroblob(10000000))";
     try (Database database = Database.open(DatabaseConfig.of("jdbc:sqlite:" + file))) {
-      File log = new File(file + "-wal");
       // Other processes use this disk too, so a single reading may be off.
       Callable<Long> used =
-          () -> DiskRoom.of(file).free() + Files.size(file) + log.length() - database.room().free();
+          () -> DiskRoom.of(file).free() + Files.size(file) - database.room().free();
 
       database.writer().submit(rows -> rows.execute(fill)).join();
       await().until(used, bytes -> Math.abs(bytes - 10_000_000) < 1_000_000);
 
       database.writer().submit(rows -> rows.execute("DELETE FROM store_facts")).join();
       await().until(used, bytes -> Math.abs(bytes) < 1_000_000);
+      assertThat(new File(file + "-wal")).size().isGreaterThan(10_000_000);
+    }
+  }
+
+  @Test
+  void logThatIsLargeForItsDiskIsTruncatedAfterACommit() throws IOException {
+    Path file = directory.resolve("log.db");
+    File log = new File(file + "-wal");
+    String insert = "INSERT INTO store_facts VALUES (?, 'kept')";
+    try (Database database = Database.open(DatabaseConfig.of("jdbc:sqlite:" + file))) {
+      database.writer().submit(rows -> rows.execute(insert, "a")).join();
+      // The file becomes sparse, so it takes no more room than before.
+      try (var sparse = new RandomAccessFile(log, "rw")) {
+        sparse.setLength(log.getUsableSpace() / 8);
+      }
+
+      database.writer().submit(rows -> rows.execute(insert, "b")).join();
+      database.writer().submit(rows -> rows.execute(insert, "c")).join();
+
+      assertThat(log).size().isLessThan(1_000_000);
+      assertThat(database.writer().call(rows -> rows.connection().getAutoCommit()).join())
+          .isFalse();
+      assertThat(
+              database
+                  .reads()
+                  .sql("SELECT * FROM store_facts")
+                  .query((row, _) -> row.getString(1))
+                  .list())
+          .contains("a", "b", "c");
     }
   }
 
