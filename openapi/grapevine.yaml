@@ -2620,6 +2620,11 @@ components:
         member:
           type: boolean
           description: True for a full member, which may read and run every job. An application has none besides its instances.
+        children:
+          type: boolean
+          description: >-
+            Whether it may answer a job with children of its types. It can then make other machines run those types with
+            payloads of its choice, and read the results. False if it is left out, but a full member always may.
         pool:
           type: string
           maxLength: 64
@@ -2640,6 +2645,11 @@ components:
         member:
           type: boolean
           description: True for a full member, which may read and run every job. An application has none besides its instances.
+        children:
+          type: boolean
+          description: >-
+            Whether it may answer a job with children of its types. It can then make other machines run those types with
+            payloads of its choice, and read the results. False if it is left out, but a full member always may.
 
     Invitation:
       type: object
@@ -3427,10 +3437,13 @@ components:
           type: [array, "null"]
           items: {type: string}
           description: The only work types that it may do; null for a full member.
+        children:
+          type: boolean
+          description: Whether it may answer a job with children; always true for a full member.
         pool:
           type: [string, "null"]
           description: The name of its pool; null if it has none.
-      required: [administrator, connected, invitedBy, lastSeen, name, pausedUntil, peerId, pool, self, types, version]
+      required: [administrator, children, connected, invitedBy, lastSeen, name, pausedUntil, peerId, pool, self, types, version]
 
     Pool:
       type: object
@@ -3444,10 +3457,13 @@ components:
           type: array
           items: {type: string}
           description: The only work types that its machines may do.
+        children:
+          type: boolean
+          description: Whether its machines may answer a job with children.
         invitedBy:
           type: string
           description: Peer id of the administrator that made it, or last set its types.
-      required: [invitedBy, name, peerId, types]
+      required: [children, invitedBy, name, peerId, types]
 
     Pause:
       type: object

@@ -151,8 +151,8 @@ class Deployment:
         self.database.start()
         first.start()
         second.invitation = first.invite()
-        self.near.invitation = first.call("network/invitations", {"types": TYPES})["line"]
-        invitation = first.call("network/invitations", {"types": TYPES, "pool": "far"})["line"]
+        self.near.invitation = first.call("network/invitations", {"types": TYPES, "children": True})["line"]
+        invitation = first.call("network/invitations", {"types": TYPES, "pool": "far", "children": True})["line"]
         for worker in self.pool:
             worker.invitation = invitation
         together(*(host.start for host in self.hosts[1:]))

@@ -68,16 +68,20 @@ function invite(rights) {
 function workerForm(text, invited) {
   const types = h('input', { id: 'invited-types', type: 'text' });
   const pool = h('input', { id: 'invited-pool', type: 'text' });
-  const field = (label, input, hint) => h('div', { class: 'field' }, h('label', { for: input.id }, label), input, h('span', { class: 'hint' }, hint));
+  const children = h('input', { id: 'invited-children', type: 'checkbox' });
+  const field = (label, input, hint) => h('div', { class: input.type === 'checkbox' ? 'field check' : 'field' },
+    h('label', { for: input.id }, label), input, h('span', { class: 'hint' }, hint));
   return h('div', { 'data-key': 'worker-form' },
     field('Work types', types, 'The worker gets only jobs of these types. Separate them with commas.'),
     field('Pool', pool, 'Optional. With a name here, any number of workers can use the invitation, until you remove the pool.'),
+    field('May return children', children,
+      'This lets it split jobs, and so make your other machines run these types with payloads of its choice, and read their results.'),
     h('p', { class: 'actions' }, action(text, async () => {
       const names = types.value.split(/[\s,]+/).filter(Boolean);
       if (!names.length) {
         throw new Error('Name at least one work type.');
       }
-      invited(await invite({ types: names, pool: pool.value.trim() || undefined }));
+      invited(await invite({ types: names, pool: pool.value.trim() || undefined, children: children.checked }));
     }, { class: 'button' })));
 }
 
@@ -116,11 +120,15 @@ function firstSteps() {
   ];
 }
 
-function role({ administrator, types, pool }) {
+function rights({ types, children }) {
+  return types.join(', ') + (children ? ' with children' : '');
+}
+
+function role({ administrator, types, children, pool }) {
   if (!types) {
     return administrator ? 'administrator' : 'member';
   }
-  return `worker for ${types.join(', ')}${pool ? ' in pool ' + pool : ''}`;
+  return `worker for ${rights({ types, children })}${pool ? ' in pool ' + pool : ''}`;
 }
 
 function poolTable(pools, mayRemove, changed) {
@@ -128,7 +136,7 @@ function poolTable(pools, mayRemove, changed) {
     h('thead', null, h('tr', null, ['Pool', 'Work types', ''].map(text => h('th', null, text)))),
     h('tbody', null, pools.map(pool => h('tr', { 'data-key': pool.peerId },
       h('td', null, pool.name),
-      h('td', null, pool.types.join(', ')),
+      h('td', null, rights(pool)),
       h('td', { class: 'end' }, mayRemove && action('Remove the pool', async () => {
         await remove(pool.peerId, `the pool ${pool.name} with all its machines`);
         await changed();

@@ -27,6 +27,11 @@ final class AllowCommand implements Callable<Integer> {
   @Option(names = "--member", description = "Give the machine all rights in place of types.")
   boolean member;
 
+  @Option(
+      names = "--children",
+      description = "Let it split jobs, and so send any payload to other machines of these types.")
+  boolean children;
+
   AllowCommand(Terminal terminal, PeerClient peer) {
     this.terminal = terminal;
     this.peer = peer;
@@ -40,10 +45,13 @@ final class AllowCommand implements Callable<Integer> {
     }
     peer.call(
         "/network/members/%s/types".formatted(Members.of(peer).find(machine)),
-        Members.withRights("PUT", types, null));
+        Members.withRights("PUT", types, null, children));
     terminal.print(
         machine
             + (member ? " is a full member." : " may do only " + String.join(", ", types) + "."));
+    if (!member) {
+      terminal.note(InviteCommand.describeChildren(children));
+    }
     return ExitCode.OK;
   }
 }

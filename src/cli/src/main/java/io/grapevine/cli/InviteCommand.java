@@ -32,6 +32,11 @@ final class InviteCommand implements Callable<Integer> {
   @Option(names = "--member", description = "Give the machine all rights in place of types.")
   boolean member;
 
+  @Option(
+      names = "--children",
+      description = "Let it split jobs, and so send any payload to other machines of these types.")
+  boolean children;
+
   InviteCommand(Terminal terminal, PeerClient peer) {
     this.terminal = terminal;
     this.peer = peer;
@@ -48,7 +53,8 @@ final class InviteCommand implements Callable<Integer> {
           .forEach(terminal::note);
       return ExitCode.USAGE;
     }
-    JsonNode response = peer.call("/network/invitations", Members.withRights("POST", types, pool));
+    JsonNode response =
+        peer.call("/network/invitations", Members.withRights("POST", types, pool, children));
     String line = response.path("line").asString("");
     List<Multiaddr> addresses = Invitation.parse(line).addresses();
     terminal.note("On the other machine, add --join to grapevine work or serve, and paste this:");
@@ -59,6 +65,9 @@ final class InviteCommand implements Callable<Integer> {
             : pool != null
                 ? "It works for any number of machines, until you remove the pool. Keep it secret."
                 : "It works for any number of machines. Keep it secret: it is the key.");
+    if (!member) {
+      terminal.note(describeChildren(children));
+    }
     response
         .path("warning")
         .stringValueOpt()
@@ -70,6 +79,14 @@ final class InviteCommand implements Callable<Integer> {
               + " forward a port by UPnP.");
     }
     return ExitCode.OK;
+  }
+
+  static String describeChildren(boolean areAllowed) {
+    return areAllowed
+        ? "The worker may return children. So it can make your other machines run these types with"
+            + " payloads of its choice, and read their results."
+        : "The worker may not return children, so it cannot send jobs to other machines. If its"
+            + " tasks split jobs, add --children.";
   }
 
   private static boolean isPrivate(Multiaddr address) {

@@ -22,12 +22,13 @@ record Members(List<JsonNode> items) {
 
   /** Makes a request that gives a machine these types, or all rights if there are none. */
   static UnaryOperator<HttpRequest.Builder> withRights(
-      String method, List<String> types, @Nullable String pool) {
+      String method, List<String> types, @Nullable String pool, boolean children) {
     ObjectNode body =
         JsonNodeFactory.instance
             .objectNode()
             .put("member", types.isEmpty())
             .put("pool", pool)
+            .put("children", children ? true : null)
             .removeNulls();
     types.forEach(body.putArray("types")::add);
     return request ->
@@ -94,6 +95,7 @@ record Members(List<JsonNode> items) {
             .collect(Collectors.joining(", "));
     return "worker for "
         + types
+        + (member.path("children").asBoolean(false) ? " with children" : "")
         + member.path("pool").stringValueOpt().map(it -> " in pool " + it).orElse("");
   }
 

@@ -38,6 +38,7 @@ class ClientCommandsTest {
   private final List<String> calls = new CopyOnWriteArrayList<>();
   private final List<String> credentials = new CopyOnWriteArrayList<>();
   private final List<String> mediaTypes = new CopyOnWriteArrayList<>();
+  private final List<String> requestBodies = new CopyOnWriteArrayList<>();
   private final Path home;
   private final FakeTerminal user;
   private final HttpServer peer;
@@ -146,18 +147,39 @@ class ClientCommandsTest {
   @CsvSource({"/ip4/192.168.1.2, true", "/ip4/8.8.8.8, false", "/dns4/a.example, false"})
   void inviteMentionsPortMappingOnlyForPrivateAddresses(String host, boolean mentions)
       throws Exception {
-    String line =
-        new Invitation(
-                PreSharedKey.generate(new SecureRandom()),
-                Peers.SELF,
-                List.of(Multiaddr.parse(host + "/tcp/4001")),
-                null)
-            .toLine();
+    String line = invitation(host);
     answer(201, Map.of("line", line));
 
     assertThat(user.run("invite", "render")).isZero();
     assertThat(user.out().strip()).isEqualTo(line);
     assertThat(user.err().contains("port-mapping=true")).isEqualTo(mentions);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "invite render, false, may not return children",
+    "invite --children render, true, payloads of its choice",
+    "allow box render, false, may not return children",
+    "allow box --children render, true, payloads of its choice"
+  })
+  void rightToChildrenIsSentAndExplained(String command, boolean isGiven, String note)
+      throws Exception {
+    var box = Map.of("peerId", SECOND, "name", "box");
+    answer(200, Map.of("line", invitation("/ip4/8.8.8.8"), "items", List.of(box)));
+
+    assertThat(run(command)).isZero();
+
+    assertThat(requestBodies.getLast().contains("\"children\":true")).isEqualTo(isGiven);
+    assertThat(user.err()).contains(note);
+  }
+
+  @Test
+  void membersNamesTheRightToChildren() {
+    members(Map.of("types", List.of("scan"), "children", true), Map.of("types", List.of("merge")));
+
+    assertThat(run("members")).isZero();
+
+    assertThat(user.out()).contains("worker for scan with children").containsOnlyOnce("children");
   }
 
   @ParameterizedTest
@@ -357,6 +379,15 @@ class ClientCommandsTest {
     return user.run(command.replace("ID", JOB).split(" "));
   }
 
+  private static String invitation(String host) throws Exception {
+    return new Invitation(
+            PreSharedKey.generate(new SecureRandom()),
+            Peers.SELF,
+            List.of(Multiaddr.parse(host + "/tcp/4001")),
+            null)
+        .toLine();
+  }
+
   /** Changes to a new folder with the data of a peer, and returns the file of its access key. */
   private Path keysIn(String name) throws IOException {
     user.folder = home.resolve(name);
@@ -381,6 +412,7 @@ class ClientCommandsTest {
           calls.add(exchange.getRequestMethod() + " " + exchange.getRequestURI());
           credentials.add(String.valueOf(exchange.getRequestHeaders().getFirst("Authorization")));
           mediaTypes.add(String.valueOf(exchange.getRequestHeaders().getFirst("Content-Type")));
+          requestBodies.add(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
           Object body = bodies.apply(exchange.getRequestURI());
           byte[] bytes =
               body instanceof String text

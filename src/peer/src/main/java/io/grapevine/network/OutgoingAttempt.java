@@ -9,6 +9,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.LogPiece;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
@@ -333,6 +334,14 @@ final class OutgoingAttempt implements WorkStream.Receiver {
       require(
           needsSideStream() || result.size() <= WorkStream.MAX_CONTENT,
           "the result is too large for a shared stream");
+      Optional<String> objection =
+          ListTypes.isChildren(result.mediaType())
+              ? context.config().permissions().objectionToChildrenOf(award.worker())
+              : Optional.empty();
+      if (objection.isPresent()) {
+        refuseList(objection.get());
+        return;
+      }
       if (!hasRoomFor(result.size())) {
         leaveResultAtWorker(open);
         return;
@@ -351,7 +360,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
       Optional<WorkType> forbidden =
           context.config().permissions().forbiddenChild(award.worker(), job.type(), content);
       if (forbidden.isPresent()) {
-        refuseList(forbidden.get());
+        refuseList("its worker was not invited for the type %s.".formatted(forbidden.get()));
         return;
       }
       synchronized (this) {
@@ -385,12 +394,11 @@ final class OutgoingAttempt implements WorkStream.Receiver {
     reportLast(new AttemptEvent.ResultAnnounced(award.attempt(), false));
   }
 
-  private void refuseList(WorkType child) {
+  /** Fails this attempt only, because another worker may have the right that this one lacks. */
+  private void refuseList(String reason) {
     Failure refusal =
-        Failure.permanent(
-            FailureCode.WORK_FAILED,
-            "The list of children was refused: its worker was not invited for the type %s."
-                .formatted(child));
+        Failure.transientFailure(
+            FailureCode.WORK_FAILED, "The list of children was refused: " + reason);
     report(new AttemptEvent.WorkFailed(award.attempt(), refusal, true, Duration.ZERO));
     abandon(AttemptEnd.INVALID_RESULT);
   }

@@ -16,12 +16,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decides what another peer may do here. A <em>restricted peer</em> gets only jobs of its own
- * types, and can announce and make children of no others. Its offers, awards, outcomes and HTTP
- * calls are ignored, and it cannot read the ledger.
+ * types, and can announce no others. It returns children only if its invitation allows that, and
+ * only of those types. Its offers, awards, outcomes and HTTP calls are ignored, and it cannot read
+ * the ledger.
  *
  * <p>A peer is restricted if its membership names types. Where the store says who belongs, as in an
  * application, so is each peer without a current lease there. No question waits for the store,
@@ -77,6 +79,28 @@ public final class PeerPermissions implements AutoCloseable {
             .rightsOf(worker)
             .filter(it -> it.isFull() ? remoteTypes.contains(type) : it.allows(type))
             .isPresent();
+  }
+
+  /** Says why a worker may not return children, and how to allow that; empty if it may. */
+  Optional<String> objectionToChildrenOf(PeerId worker) {
+    if (!isRestricted(worker)) {
+      return Optional.empty();
+    }
+    Rights rights = members.rightsOf(worker).filter(it -> !it.isFull()).orElse(null);
+    if (rights == null) {
+      return Optional.of(
+          "only an invitation for some types lets a remote worker return children. Use invitations"
+              + " in place of a shared key.");
+    }
+    if (rights.mayReturnChildren()) {
+      return Optional.empty();
+    }
+    String types = rights.types().stream().map(WorkType::name).collect(Collectors.joining(" "));
+    return Optional.of(
+        "its worker was not invited to return children. If you trust it to choose payloads for"
+            + " other machines, run: "
+            + "grapevine allow %s --children %s"
+                .formatted(rights.isPool() ? rights.pool() : worker, types));
   }
 
   /**

@@ -82,7 +82,8 @@ class HostileWorkerTest {
     MembershipFile file = new MembershipFile(folder.resolve("network.keys"));
     file.create(
         PreSharedKey.generate(new SecureRandom()),
-        MemberList.found(key, nonce).admit(key, hostile.id(), new Rights(List.of(OWN), ""), nonce));
+        MemberList.found(key, nonce)
+            .admit(key, hostile.id(), new Rights(List.of(OWN), "", false), nonce));
     membership = Membership.load(key, file, InstantSource.system());
     permissions = new PeerPermissions(key.peerId(), membership, Set.of(), null);
     context =
@@ -122,7 +123,7 @@ class HostileWorkerTest {
     publishOfferAndOutcome();
     assertThat(events.gossip).isEmpty();
 
-    membership.setTypes(hostile.id(), List.of());
+    membership.setTypes(hostile.id(), List.of(), true);
 
     publishOfferAndOutcome();
     assertThat(events.gossip).hasSize(2);
@@ -197,8 +198,27 @@ class HostileWorkerTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void childOrLastStepOfAnotherTypeFailsTheAttempt(boolean isLast) throws Exception {
-    membership.setTypes(hostile.id(), List.of(ScriptedRunner.ECHO));
+    membership.setTypes(hostile.id(), List.of(ScriptedRunner.ECHO), true);
     String list = "{\"type\":\"echo\"}\n{\"type\":\"deploy\",\"last\":" + isLast + "}\n";
+    assertListIsRefused(list, "not invited for the type deploy");
+  }
+
+  @Test
+  void childOfItsOwnTypeFailsTheAttemptWithoutTheRightToChildren() throws Exception {
+    membership.setTypes(hostile.id(), List.of(ScriptedRunner.ECHO), false);
+    assertListIsRefused("{\"type\":\"echo\"}\n", "not invited to return children");
+  }
+
+  @Test
+  void slotFromATimeWithMoreTypesGetsNoJob() throws Exception {
+    try (var requester = new OutgoingFixture(hostile, context.config())) {
+      requester.award(OutgoingFixture.attempt(1));
+
+      assertThat(requester.events.nextOfAttempt()).asString().contains("not invited for this type");
+    }
+  }
+
+  private void assertListIsRefused(String list, String reason) throws Exception {
     try (var requester = new OutgoingFixture(hostile, context.config())) {
       requester.award(OutgoingFixture.attempt(1));
       RawWorkStream stream = requester.stream();
@@ -209,16 +229,7 @@ class HostileWorkerTest {
           Content.of(ListTypes.CHILDREN, list.getBytes(UTF_8)));
 
       assertThatThrownBy(() -> requester.result(OutgoingFixture.attempt(1)))
-          .hasMessageContaining("not invited for the type deploy");
-    }
-  }
-
-  @Test
-  void slotFromATimeWithMoreTypesGetsNoJob() throws Exception {
-    try (var requester = new OutgoingFixture(hostile, context.config())) {
-      requester.award(OutgoingFixture.attempt(1));
-
-      assertThat(requester.events.nextOfAttempt()).asString().contains("not invited for this type");
+          .hasMessageContaining(reason);
     }
   }
 

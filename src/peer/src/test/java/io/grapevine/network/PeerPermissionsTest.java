@@ -23,12 +23,14 @@ class PeerPermissionsTest {
         new PeerPermissions(
             KeyPair.fromSeed(new byte[32]).peerId(), Networks.OPEN, Set.of(listed), () -> leases)) {
       assertThat(permissions.mayDo(peer, unlisted)).isTrue();
+      assertThat(permissions.objectionToChildrenOf(peer)).isEmpty();
 
       leases.clear();
 
       await().atMost(Duration.ofMinutes(1)).until(() -> permissions.isRestricted(peer));
       assertThat(permissions.mayDo(peer, unlisted)).isFalse();
       assertThat(permissions.mayDo(peer, listed)).isTrue();
+      assertThat(permissions.objectionToChildrenOf(peer).orElse("")).contains("shared key");
     }
   }
 }

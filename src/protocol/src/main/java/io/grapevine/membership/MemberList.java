@@ -105,7 +105,9 @@ public final class MemberList {
     }
     members.putAll(administrators);
     admissions()
-        .sorted(Comparator.comparing(it -> it.rights.isFull()))
+        .sorted(
+            Comparator.comparing((Statement it) -> it.rights.isFull())
+                .thenComparing(it -> it.rights.mayReturnChildren()))
         .filter(it -> !administrators.containsKey(it.subject))
         .forEach(it -> (it.rights.isPool() ? pools : members).putIfAbsent(it.subject, it));
   }

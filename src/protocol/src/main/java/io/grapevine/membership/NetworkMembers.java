@@ -46,12 +46,14 @@ public interface NetworkMembers {
   Optional<Rights> rightsOf(PeerId peer);
 
   /**
-   * Replaces the types of a member or a pool. No types make a machine a full member.
+   * Replaces the types of a member or a pool, and its right to children. No types make a machine a
+   * full member.
    *
    * @throws MembershipException if this peer is no administrator, or the other one is, or is a
    *     machine of a pool
    */
-  void setTypes(PeerId peer, List<WorkType> types) throws MembershipException;
+  void setTypes(PeerId peer, List<WorkType> types, boolean mayReturnChildren)
+      throws MembershipException;
 
   /**
    * Makes a member an administrator, unless it is one.

@@ -10,16 +10,20 @@ import java.util.stream.Collectors;
  *
  * @param types at most {@value #MAX_TYPES}; empty for a full member
  * @param pool the name of a pool, which admits any number of such workers; empty for one machine
+ * @param mayReturnChildren whether it may answer a job with children of its types, and so choose
+ *     payloads for other machines; always true for a full member
  */
-public record Rights(List<WorkType> types, String pool) {
+public record Rights(List<WorkType> types, String pool, boolean mayReturnChildren) {
   public static final int MAX_TYPES = 100;
-  public static final Rights FULL = new Rights(List.of(), "");
+  public static final Rights FULL = new Rights(List.of(), "", true);
+  private static final String CHILDREN = ";children";
 
   /**
    * @throws IllegalArgumentException with a sentence for the user
    */
   public Rights {
     types = types.stream().distinct().sorted().toList();
+    mayReturnChildren |= types.isEmpty();
     if (types.size() > MAX_TYPES) {
       throw new IllegalArgumentException("A worker can have at most " + MAX_TYPES + " types.");
     }
@@ -42,9 +46,14 @@ public record Rights(List<WorkType> types, String pool) {
     return isFull() || types.contains(type);
   }
 
-  /** The form that is signed and stored: the pool, and then each type behind a comma. */
+  /**
+   * The form that is signed and stored: the pool, each type behind a comma, and {@code ;children}
+   * for a worker that may return some.
+   */
   public String toText() {
-    return types.stream().map(type -> "," + type.name()).collect(Collectors.joining("", pool, ""));
+    return types.stream()
+        .map(type -> "," + type.name())
+        .collect(Collectors.joining("", pool, mayReturnChildren && !isFull() ? CHILDREN : ""));
   }
 
   /**
@@ -53,7 +62,10 @@ public record Rights(List<WorkType> types, String pool) {
    * @throws IllegalArgumentException if the text is malformed
    */
   public static Rights parse(String text) {
-    String[] words = text.split(",", -1);
-    return new Rights(Arrays.stream(words).skip(1).map(WorkType::new).toList(), words[0]);
+    String[] words = text.replaceFirst(CHILDREN + "$", "").split(",", -1);
+    return new Rights(
+        Arrays.stream(words).skip(1).map(WorkType::new).toList(),
+        words[0],
+        text.endsWith(CHILDREN));
   }
 }

@@ -239,6 +239,20 @@ class MemberListTest {
   }
 
   @Test
+  void rightToChildrenLosesAgainstAnAdmissionWithoutItAtTheSameTime() throws Exception {
+    Rights wide = Rights.parse(",render;children");
+    Rights narrow = Rights.parse(",render");
+    for (List<Rights> given : List.of(List.of(wide, narrow), List.of(narrow, wide))) {
+      MemberList both =
+          list.admit(FIRST, NEWCOMER, given.getFirst(), nonce())
+              .with(list.admit(JUNIOR, NEWCOMER, given.getLast(), nonce()).statements());
+
+      assertThat(both.rightsOf(NEWCOMER)).contains(narrow);
+      assertThat(both.admit(FIRST, NEWCOMER, wide, nonce()).rightsOf(NEWCOMER)).contains(wide);
+    }
+  }
+
+  @Test
   void administratorCannotBeLimitedOrTurnedIntoAPool() throws Exception {
     MemberList attacked = list.admit(JUNIOR, FIRST.peerId(), Rights.parse("gpus,embed"), nonce());
 

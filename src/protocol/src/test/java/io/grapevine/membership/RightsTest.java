@@ -16,7 +16,7 @@ class RightsTest {
 
   @Test
   void workerIsAllowedOnlyItsTypesAndAFullMemberAll() {
-    Rights worker = new Rights(List.of(EMBED), "");
+    Rights worker = new Rights(List.of(EMBED), "", false);
 
     assertThat(List.of(EMBED, RENDER))
         .allMatch(Rights.FULL::allows)
@@ -26,15 +26,26 @@ class RightsTest {
 
   @Test
   void textHasThePoolAndEachTypeOnceInOrder() {
-    Rights pool = new Rights(List.of(RENDER, EMBED, RENDER), "gpus");
+    Rights pool = new Rights(List.of(RENDER, EMBED, RENDER), "gpus", false);
 
     assertThat(pool.toText()).isEqualTo("gpus,embed,render");
     assertThat(Rights.parse(pool.toText())).isEqualTo(pool);
     assertThat(Rights.parse("")).isEqualTo(Rights.FULL);
   }
 
+  @Test
+  void workerMayReturnChildrenOnlyIfItsTextSaysSoAndAFullMemberAlways() {
+    Rights pool = new Rights(List.of(EMBED), "gpus", true);
+
+    assertThat(pool.toText()).isEqualTo("gpus,embed;children");
+    assertThat(Rights.parse(pool.toText())).isEqualTo(pool);
+    assertThat(Rights.parse(",children").mayReturnChildren()).isFalse();
+    assertThat(new Rights(List.of(), "", false)).isEqualTo(Rights.FULL);
+    assertThat(Rights.FULL.toText()).isEmpty();
+  }
+
   @ParameterizedTest
-  @ValueSource(strings = {",", "gpus", "gpus,", ",a,,b", "My pool,a"})
+  @ValueSource(strings = {",", "gpus", "gpus,", ",a,,b", "My pool,a", ",a;children,b", ",a;all"})
   void malformedTextIsRefused(String text) {
     assertThatIllegalArgumentException().isThrownBy(() -> Rights.parse(text));
   }
@@ -44,6 +55,6 @@ class RightsTest {
     var types =
         IntStream.rangeClosed(0, Rights.MAX_TYPES).mapToObj(n -> new WorkType("t" + n)).toList();
 
-    assertThatIllegalArgumentException().isThrownBy(() -> new Rights(types, ""));
+    assertThatIllegalArgumentException().isThrownBy(() -> new Rights(types, "", false));
   }
 }

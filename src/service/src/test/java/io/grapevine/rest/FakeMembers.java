@@ -104,9 +104,10 @@ public final class FakeMembers implements NetworkMembers {
   }
 
   @Override
-  public void setTypes(PeerId peer, List<WorkType> types) throws MembershipException {
+  public void setTypes(PeerId peer, List<WorkType> types, boolean mayReturnChildren)
+      throws MembershipException {
     requireChangeable();
-    limited.put(peer, new Rights(types, rightsOf(peer).orElseThrow().pool()));
+    limited.put(peer, new Rights(types, rightsOf(peer).orElseThrow().pool(), mayReturnChildren));
   }
 
   /** Adds a further member. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.client.FanOut;
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobContext;
 import io.grapevine.client.JobFailedException;
@@ -184,6 +185,36 @@ class DeploymentTest {
     assertThat(peer.ledger().find(outcome.requester(), outcome.job())).isEmpty();
   }
 
+  record Splitter(JobClient jobs) {
+    @JobHandler("split")
+    FanOut split() {
+      return FanOut.of(List.of(jobs.job("private", null)));
+    }
+  }
+
+  @Test
+  void remoteWorkerReturnsChildrenOnlyOnceItIsAllowedTo() throws Exception {
+    var application = start("a", OnlyHere.class);
+    Membership members = application.getBean(Membership.class);
+    JobClient jobs = jobs(application);
+    Rights rights = Rights.parse(",split,private");
+    var worker =
+        start(
+            "b", Splitter.class, "grapevine.network.invitation=" + members.invite(rights).toLine());
+
+    JobId refused = jobs.job("split", null).maxAttempts(1).submit();
+    assertThat(attemptsOfDead(jobs, refused).getFirst().detail())
+        .contains(
+            "not invited to return children",
+            "grapevine allow %s --children private split"
+                .formatted(worker.getBean(Peer.class).peerId()));
+    assertThat(application.getBean(OnlyHere.class).hasRun).isFalse();
+
+    members.setTypes(worker.getBean(Peer.class).peerId(), rights.types(), true);
+    jobs.await(jobs.submit("split", null), PATIENCE);
+    assertThat(application.getBean(OnlyHere.class).hasRun).isTrue();
+  }
+
   @Test
   void poolOfAnApplicationAdmitsOneWorkerAfterAnother() throws Exception {
     var application = start("a", OnlyHere.class);
@@ -310,8 +341,12 @@ class DeploymentTest {
   }
 
   static class OnlyHere {
+    volatile boolean hasRun;
+
     @JobHandler("private")
-    void run() {}
+    void run() {
+      hasRun = true;
+    }
   }
 
   @Test

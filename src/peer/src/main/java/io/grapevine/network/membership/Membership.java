@@ -465,7 +465,8 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
   }
 
   @Override
-  public synchronized void setTypes(PeerId peer, List<WorkType> types) throws MembershipException {
+  public synchronized void setTypes(PeerId peer, List<WorkType> types, boolean mayReturnChildren)
+      throws MembershipException {
     MemberList list = list();
     requireAmong(list.administrators(), "Only an administrator can change types.");
     requireTypesInApplication(types);
@@ -477,7 +478,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
       throw new MembershipException(
           "An administrator always has all rights, and a pool always has types.");
     }
-    Rights after = new Rights(types, before.pool());
+    Rights after = new Rights(types, before.pool(), mayReturnChildren);
     commit(
         state.withList(after.equals(before) ? list : list.admit(identity, peer, after, random())));
   }

@@ -454,13 +454,13 @@ class MembershipTest {
     bert.connect(carl);
     assertThat(carl.membership.rightsOf(bert.id())).contains(RENDER);
     assertThat(bert.membership.rightsOf(carl.id())).contains(GPUS);
-    assertThatThrownBy(() -> bert.membership.setTypes(bert.id(), List.of()))
+    assertThatThrownBy(() -> bert.membership.setTypes(bert.id(), List.of(), true))
         .hasMessageContaining("Only an administrator");
     assertThatThrownBy(() -> anna.membership.appoint(bert.id()))
         .hasMessageContaining("cannot be an administrator");
     carl.connect(anna);
 
-    anna.membership.setTypes(bert.id(), GPUS.types());
+    anna.membership.setTypes(bert.id(), GPUS.types(), false);
 
     await()
         .atMost(SOON)

@@ -73,8 +73,10 @@ final class MemberController {
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void setTypes(@PathVariable PeerId peerId, @RequestBody TypesRequest request)
       throws MembershipException {
-    members.setTypes(
-        member(peerId), rights(new RightsRequest(request.types(), null, request.member())).types());
+    PeerId peer = member(peerId);
+    Rights rights =
+        rights(new RightsRequest(request.types(), null, request.member(), request.children()));
+    members.setTypes(peer, rights.types(), rights.mayReturnChildren());
   }
 
   /** Full rights are never a default, so that nobody gives them away by mistake. */
@@ -89,7 +91,8 @@ final class MemberController {
     try {
       return new Rights(
           types.stream().map(it -> new WorkType(Objects.toString(it, ""))).toList(),
-          Objects.toString(request.pool(), ""));
+          Objects.toString(request.pool(), ""),
+          Objects.equals(request.children(), true));
     } catch (IllegalArgumentException wrong) {
       throw ProblemException.of(ProblemType.INVALID_REQUEST, String.valueOf(wrong.getMessage()));
     }
@@ -105,6 +108,10 @@ final class MemberController {
 
   private @Nullable String poolOf(PeerId peer) {
     return members.rightsOf(peer).filter(Rights::isPool).map(Rights::pool).orElse(null);
+  }
+
+  private boolean mayReturnChildren(PeerId peer) {
+    return members.rightsOf(peer).filter(Rights::mayReturnChildren).isPresent();
   }
 
   @GetMapping("/members")
@@ -142,6 +149,7 @@ final class MemberController {
                         pauses.get(peer),
                         versions.get(peer),
                         typesOf(peer),
+                        mayReturnChildren(peer),
                         poolOf(peer)))
             .sorted(
                 Comparator.comparing(MemberView::self)
@@ -178,7 +186,11 @@ final class MemberController {
     List<String> types = typesOf(id);
     return name == null || types == null
         ? Optional.empty()
-        : members.inviterOf(id).map(by -> new PoolView(id.toString(), name, types, by.toString()));
+        : members
+            .inviterOf(id)
+            .map(
+                by ->
+                    new PoolView(id.toString(), name, types, mayReturnChildren(id), by.toString()));
   }
 
   private List<RemovedView> removed() {
@@ -244,11 +256,16 @@ final class MemberController {
   }
 
   record RightsRequest(
-      @Nullable List<String> types, @Nullable String pool, @Nullable Boolean member) {}
+      @Nullable List<String> types,
+      @Nullable String pool,
+      @Nullable Boolean member,
+      @Nullable Boolean children) {}
 
-  record TypesRequest(@Nullable List<String> types, @Nullable Boolean member) {}
+  record TypesRequest(
+      @Nullable List<String> types, @Nullable Boolean member, @Nullable Boolean children) {}
 
-  record PoolView(String peerId, String name, List<String> types, String invitedBy) {}
+  record PoolView(
+      String peerId, String name, List<String> types, boolean children, String invitedBy) {}
 
   record Members(
       List<MemberView> items,
@@ -269,5 +286,6 @@ final class MemberController {
       @Nullable Instant pausedUntil,
       @Nullable String version,
       @Nullable List<String> types,
+      boolean children,
       @Nullable String pool) {}
 }

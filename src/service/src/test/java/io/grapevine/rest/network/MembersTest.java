@@ -141,11 +141,7 @@ class MembersTest extends RestTest {
     var invited = post("/api/v1/network/invitations", "{\"types\":[\"embed\"],\"pool\":\"gpus\"}");
     assertThat(json(invited).path("singleUse").asBoolean()).isFalse();
 
-    var changed =
-        send(
-            to("/api/v1/network/members/" + FakeMembers.POOL + "/types")
-                .header("Content-Type", "application/json")
-                .PUT(BodyPublishers.ofString("{\"types\":[\"render\"]}")));
+    var changed = setTypes(FakeMembers.POOL, "{\"types\":[\"render\"]}");
 
     assertThat(changed.statusCode()).isEqualTo(204);
     JsonNode pool = json(get("/api/v1/network/members")).at("/pools/0");
@@ -153,6 +149,40 @@ class MembersTest extends RestTest {
     assertThat(pool.path("types")).hasToString("[\"render\"]");
     assertThat(delete(FakeMembers.POOL.toString()).statusCode()).isEqualTo(204);
     assertThat(json(get("/api/v1/network/members")).path("pools")).isEmpty();
+  }
+
+  @Test
+  void poolMayReturnChildrenOnlyIfItsInvitationSaysSo() throws Exception {
+    String pool = "{\"types\":[\"embed\"],\"pool\":\"gpus\"%s}";
+
+    post("/api/v1/network/invitations", pool.formatted(""));
+    assertThat(listed("/pools/0/children")).isEqualTo("false");
+
+    post("/api/v1/network/invitations", pool.formatted(",\"children\":true"));
+    assertThat(listed("/pools/0/children")).isEqualTo("true");
+  }
+
+  @Test
+  void memberHasTheRightToChildrenOfItsLatestChange() throws Exception {
+    setTypes(FakeMembers.OTHER, "{\"types\":[\"render\"],\"children\":true}");
+    assertThat(listed("/items/1/children")).isEqualTo("true");
+
+    setTypes(FakeMembers.OTHER, "{\"types\":[\"render\"]}");
+    assertThat(listed("/items/1/children")).isEqualTo("false");
+
+    setTypes(FakeMembers.OTHER, "{\"member\":true}");
+    assertThat(listed("/items/1/children")).isEqualTo("true");
+  }
+
+  private String listed(String pointer) throws Exception {
+    return json(get("/api/v1/network/members")).at(pointer).toString();
+  }
+
+  private HttpResponse<String> setTypes(PeerId peer, String body) throws Exception {
+    return send(
+        to("/api/v1/network/members/" + peer + "/types")
+            .header("Content-Type", "application/json")
+            .PUT(BodyPublishers.ofString(body)));
   }
 
   private List<String> names() throws Exception {
