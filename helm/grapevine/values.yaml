@@ -32,7 +32,7 @@ requester:
     retention:
       whenDeleted: Retain
       whenScaled: Retain
-  # With storage.url, a stopping requester still accepts jobs for this time, while its clients move to the others.
+  # With storage.url, a requester delays its stop by this time, while its clients move to the others.
   # Raise it for a load balancer that needs longer.
   stopDelaySeconds: 5
 

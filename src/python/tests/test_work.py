@@ -98,7 +98,7 @@ def test_worker_joins_reloads_drains_hands_back_and_leaves_no_process(
         assert client.submit("remote").result(PATIENCE) == "new"
 
         worker.process.terminate()
-        worker.expect("waits for the running ones to end")
+        worker.expect("waits for the running jobs to end")
         short_waiter.release()
         assert short.result(PATIENCE) == "old"
         assert long.state()["status"] == "RUNNING"

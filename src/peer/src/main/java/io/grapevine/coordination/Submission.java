@@ -35,6 +35,9 @@ public sealed interface Submission {
    */
   record StorageUnavailable(StoreFault fault, Duration retryAfter) implements Submission {}
 
-  /** This peer accepts no jobs: it is only a worker, or it is about to stop. */
+  /**
+   * This peer accepts no jobs: it is only a worker, or it is about to stop and has its store in
+   * memory.
+   */
   record NotAccepting(String detail, Duration retryAfter) implements Submission {}
 }

@@ -21,8 +21,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     the same limit holds for results of batches that are being sent
  * @param eventStreamHeartbeat pause after which a silent event stream gets a comment, which detects
  *     lost clients
- * @param stopDelay time for which a stopping peer still accepts jobs, so that a load balancer can
- *     take it out; clients are told to close their connections
+ * @param stopDelay time by which a peer delays its stop, so that a load balancer can take it out;
+ *     clients are told to close their connections
  */
 @ConfigurationProperties("grapevine.rest")
 public record RestProperties(

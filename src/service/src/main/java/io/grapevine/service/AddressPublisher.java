@@ -5,23 +5,26 @@ import io.grapevine.rest.access.Access;
 import io.grapevine.rest.access.Tokens;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.web.server.context.WebServerInitializedEvent;
-import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.EventListener;
 
 /**
  * Writes the URL of the HTTP API to a file while the service runs, so that the command line finds
  * it.
  */
-final class AddressPublisher {
+final class AddressPublisher implements SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(AddressPublisher.class);
 
   private final Access access;
   private final Tokens tokens;
   private volatile Closeable published = () -> {};
+
+  private volatile boolean isRunning;
 
   AddressPublisher(Access access, Tokens tokens) {
     this.access = access;
@@ -52,8 +55,29 @@ final class AddressPublisher {
     }
   }
 
-  @EventListener(ContextClosedEvent.class)
-  void withdraw() throws IOException {
-    published.close();
+  @Override
+  public void start() {
+    isRunning = true;
+  }
+
+  @Override
+  public void stop() {
+    isRunning = false;
+    try {
+      published.close();
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
+    }
+  }
+
+  @Override
+  public boolean isRunning() {
+    return isRunning;
+  }
+
+  /** Stops after the drain, whose tasks may still call their peer, and before the web server. */
+  @Override
+  public int getPhase() {
+    return DEFAULT_PHASE - 1;
   }
 }

@@ -24,7 +24,6 @@ final class ApplicationLifecycle implements SmartLifecycle, ApplicationListener<
   ApplicationLifecycle(ApplicationContext context, Peer peer) {
     this.context = context;
     this.peer = peer;
-    peer.coordination().acceptJobsWhileStopping();
   }
 
   @Override

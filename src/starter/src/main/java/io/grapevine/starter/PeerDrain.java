@@ -10,7 +10,7 @@ import org.springframework.context.SmartLifecycle;
 
 /**
  * Drains the peers of this process in parallel at shutdown. The default lifecycle phase stops
- * first, so the web server is still up: clients can read their jobs, and new jobs get a 503.
+ * first, so the web server is still up, and clients can read and submit jobs.
  */
 final class PeerDrain implements SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(PeerDrain.class);
@@ -32,7 +32,7 @@ final class PeerDrain implements SmartLifecycle {
 
   @Override
   public void stop() {
-    LOG.info("The peer accepts no new jobs and waits for the running ones to end");
+    LOG.info("The peer is stopping, and waits for the running jobs to end");
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       threads.invokeAll(drains);
     } catch (InterruptedException hurried) {

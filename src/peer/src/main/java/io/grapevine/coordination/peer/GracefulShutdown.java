@@ -22,10 +22,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends the work of a peer before it stops. The peer accepts no new jobs and makes no offers or
- * bids. Running jobs have time until the drain limit. After that, unfinished jobs stay in the store
- * for the next start or another requester, and their workers continue. The runs of this worker go
- * back to their requesters. Without a durable store, unfinished jobs are cancelled.
+ * Ends the work of a peer before it stops, in two phases that share the drain limit. First its own
+ * worker finishes what it runs. The requester carries on meanwhile, because those handlers may
+ * submit jobs and wait for other workers. Then the requester awards no more jobs, and waits for the
+ * running ones.
+ *
+ * <p>At the limit, unfinished jobs stay in the store for the next start or another requester, and
+ * their workers continue. The runs of this worker go back to their requesters. Without a durable
+ * store, unfinished jobs are cancelled.
  */
 final class GracefulShutdown {
   private static final Logger LOG = LoggerFactory.getLogger(GracefulShutdown.class);
@@ -70,12 +74,7 @@ final class GracefulShutdown {
       return;
     }
     try {
-      loop.post(
-          EventPriority.COMMANDS,
-          () -> {
-            worker.handle(new WorkerEvent.DrainRequested());
-            scheduler.handle(new SchedulerEvent.Drain());
-          });
+      loop.post(EventPriority.COMMANDS, () -> worker.handle(new WorkerEvent.DrainRequested()));
       if (!idleOrHurried.await(limit().toNanos(), TimeUnit.NANOSECONDS) || idle.getCount() > 0) {
         stopWork();
       }
@@ -100,14 +99,14 @@ final class GracefulShutdown {
     }
   }
 
-  /** Ends the wait if no work is left. Called on the loop thread after each iteration. */
+  /** Begins the second phase, or ends the wait. Called on the loop thread after each iteration. */
   void checkIdle() {
-    if (started.get()
-        && scheduler.load().unfinished() == 0
-        && scheduler.load().unwritten() == 0
-        && worker.isDrained()) {
-      idle.countDown();
-      idleOrHurried.countDown();
+    if (worker.isDrained()) {
+      scheduler.drain();
+      if (scheduler.load().unfinished() == 0 && scheduler.load().unwritten() == 0) {
+        idle.countDown();
+        idleOrHurried.countDown();
+      }
     }
   }
 
@@ -129,6 +128,7 @@ final class GracefulShutdown {
     loop.post(
         EventPriority.COMMANDS,
         () -> {
+          scheduler.drain();
           worker.handle(new WorkerEvent.StopRequested());
           if (!components.store().isDurable()) {
             scheduler.handle(new SchedulerEvent.CancelAll(STOPPED));

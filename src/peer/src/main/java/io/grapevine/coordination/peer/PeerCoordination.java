@@ -224,19 +224,12 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
       }
     }
 
-    if (spec.needsPromotion() || spec.options().uniqueKey() != null || isStopping) {
+    if (spec.needsPromotion() || spec.options().uniqueKey() != null || shutdown.isOver()) {
       return scheduler.store(entry, key).join();
     }
     Submission answer = scheduler.submit(entry, key);
+    // A scheduler that drains starts no job, but the store keeps it for the next start.
     return answer instanceof Submission.NotAccepting ? scheduler.store(entry, key).join() : answer;
-  }
-
-  /**
-   * Keeps storing new jobs during and after the drain, for an application whose code cannot turn to
-   * another peer.
-   */
-  public void acceptJobsWhileStopping() {
-    scheduler.storeWhileStopping();
   }
 
   /** The jobs of this requester. */
@@ -471,12 +464,12 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   }
 
   /**
-   * Accepts no new jobs, waits for the running ones up to the drain limit, and leaves the rest in
-   * the store. Clients can still read their jobs. Draining twice is harmless.
+   * Waits for running jobs up to the drain limit, and leaves the rest in the store. Clients can
+   * still read jobs, and submit them unless the store is in memory. Draining twice is harmless.
    */
   public void drain() throws InterruptedException {
     isStopping = true;
-    scheduler.stopTakingOver();
+    scheduler.prepareToStop();
     announce(announcement());
     shutdown.drain();
   }

@@ -117,8 +117,8 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
   private boolean isDispatchDue;
 
   private volatile SchedulerLoad load;
-  private volatile boolean isStopping;
-  private volatile boolean storesWhileStopping;
+  private volatile boolean isDraining;
+  private volatile boolean refusesJobs;
 
   private record Pending(JobStore.@Nullable Key key, CompletableFuture<Submission> answer) {}
 
@@ -183,7 +183,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
   Submission submit(JobEvent.Submitted entry, JobStore.@Nullable Key key) {
     CompletableFuture<Submission> answer = new CompletableFuture<>();
     submissions.put(entry.job(), new Pending(key, answer));
-    if (!post(new SchedulerEvent.Submitted(entry))) {
+    if (refusesJobs || !post(new SchedulerEvent.Submitted(entry))) {
       reject(entry.job(), SchedulerEffect.Rejection.STOPPING);
     }
     return answer
@@ -196,7 +196,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
    * Stores a job without claiming it. Never waits, and the future does not fail. For any thread.
    */
   CompletableFuture<Submission> store(JobEvent.Submitted entry, JobStore.@Nullable Key key) {
-    return isStopping && !storesWhileStopping
+    return refusesJobs
         ? CompletableFuture.completedFuture(stopping())
         : enqueue(entry, key)
             .completeOnTimeout(
@@ -209,7 +209,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
    * @return empty if one of the keys was used before
    */
   Optional<BulkSubmission> storeAll(List<JobEvent.Submitted> entries, List<JobStore.Key> keys) {
-    if (isStopping && !storesWhileStopping) {
+    if (refusesJobs) {
       return Optional.of(new BulkSubmission.Refused(0, stopping()));
     }
     List<JobId> ids;
@@ -406,17 +406,20 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
   @Override
   public boolean takesOver() {
     // Nobody else can end the jobs of a store in memory.
-    return config.queue().maxActive() > 0 && !(isStopping && config.durable());
+    return config.queue().maxActive() > 0 && !(isDraining && config.durable());
   }
 
-  /** Leaves waiting jobs and those of dead requesters to others. For any thread. */
-  void stopTakingOver() {
-    isStopping = true;
+  /** Leaves waiting jobs and those of dead requesters to others. A further call has no effect. */
+  void drain() {
+    if (!isDraining) {
+      isDraining = true;
+      handle(new SchedulerEvent.Drain());
+    }
   }
 
-  /** Lets {@link #store} and {@link #storeAll} work for as long as the store does. */
-  void storeWhileStopping() {
-    storesWhileStopping = store.isDurable();
+  /** Refuses new jobs from now on if they would be lost with this process. For any thread. */
+  void prepareToStop() {
+    refusesJobs = !config.durable();
   }
 
   @Override

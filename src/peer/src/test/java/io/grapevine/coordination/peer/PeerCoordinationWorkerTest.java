@@ -17,6 +17,8 @@ import io.grapevine.coordination.store.InMemoryJobStore;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.FailureCode;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobStatus;
 import io.grapevine.job.Priority;
 import io.grapevine.job.Usage;
 import io.grapevine.job.message.Announcement;
@@ -29,6 +31,11 @@ import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
+import io.grapevine.storage.jobs.JobStores;
+import io.grapevine.storage.jobs.StoredJobs;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.FakeResultStore;
 import io.grapevine.testing.JobSamples;
@@ -40,8 +47,10 @@ import io.grapevine.worker.Assignment;
 import io.grapevine.worker.StoredResult;
 import io.grapevine.worker.WorkerEffect;
 import io.grapevine.worker.WorkerEvent;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -51,6 +60,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
@@ -193,6 +203,38 @@ class PeerCoordinationWorkerTest {
     bench.network.sent(WorkerEffect.SendResult.class);
     tell(new WorkerEvent.ResultAcknowledged(first));
     assertThat(closed.await(5, TimeUnit.SECONDS)).isTrue();
+  }
+
+  @Test
+  void stoppingPeerAwardsJobsUntilItsWorkerHasDrainedAndStoresThemToTheEnd(@TempDir Path folder)
+      throws InterruptedException {
+    bench.close();
+    try (var database = Database.open(DatabaseConfig.of("jdbc:sqlite:" + folder.resolve("db")));
+        var store =
+            JobStores.open(
+                database, CoordinationSamples.SELF, StoredJobs.CONFIG, InstantSource.system())) {
+      bench = new PeerFixture(PeerFixture.bounds(10, Duration.ofMinutes(1)), it -> it.store(store));
+      FakeRunner.Run run = startRun();
+      Thread stop = Thread.startVirtualThread(bench::close);
+      bench.network.sent(Announcement.class, announcement -> announcement.workTypes().isEmpty());
+
+      Job early = bench.submit("while the worker drains");
+      var dial = bench.awardTo(peer(1), early);
+      bench.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));
+      run.complete(content("done"));
+      bench.network.sent(WorkerEffect.SendResult.class);
+      tell(new WorkerEvent.ResultAcknowledged(first));
+      await().atMost(Duration.ofSeconds(30)).until(() -> !bench.peer.usesSpoolFor(ATTEMPT.job()));
+
+      Job late = bench.submit("while the requester drains");
+      bench.deliver(dial, content("done"));
+      assertThat(stop.join(Duration.ofSeconds(30))).isTrue();
+      Job last = bench.submit("after the drain");
+
+      assertThat(List.of(early, late, last))
+          .map(job -> store.find(job.id()).orElseThrow().status())
+          .containsExactly(JobStatus.SUCCEEDED, JobStatus.QUEUED, JobStatus.QUEUED);
+    }
   }
 
   @Test

@@ -120,7 +120,8 @@ public enum ProblemType {
   NOT_ACCEPTING(
       503,
       "Not accepting jobs",
-      "This peer accepts no jobs: it is only a worker, or it is stopping. Use another peer."),
+      "This peer accepts no jobs: it is only a worker, or it is stopping and has its store in"
+          + " memory. Use another peer."),
   TOO_MANY_STREAMS(
       503,
       "Too many event streams",

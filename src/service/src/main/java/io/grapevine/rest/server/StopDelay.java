@@ -18,7 +18,7 @@ import org.springframework.http.HttpHeaders;
 import org.springframework.security.web.util.OnCommittedResponseWrapper;
 
 /**
- * Moves clients to other peers before this one refuses jobs.
+ * Moves clients to other peers before this one stops.
  *
  * <p>A load balancer needs some seconds to send new connections elsewhere, and it never moves a
  * keep-alive connection. So a stopping peer goes on serving for {@code grapevine.rest.stop-delay},
@@ -26,8 +26,8 @@ import org.springframework.security.web.util.OnCommittedResponseWrapper;
  * publishes the event that begins the delay when readiness is off already, and before anything
  * stops.
  *
- * <p>A keep-alive connection that is idle for the whole delay stays open. Its next request may get
- * a 503 with {@code Retry-After}, which closes it.
+ * <p>A keep-alive connection that is idle for the whole delay stays open until its next response,
+ * or until the web server stops.
  */
 final class StopDelay implements Filter, ApplicationListener<ContextClosedEvent>, Ordered {
   private static final Logger LOG = LoggerFactory.getLogger(StopDelay.class);
