@@ -3891,6 +3891,12 @@ components:
           type: object
           additionalProperties: {type: string}
           description: The work types that it is unable to do at the moment, each with the reason, such as a full disk.
+        failing:
+          type: array
+          items: {$ref: "#/components/schemas/FailingType"}
+          description: >-
+            The work types that it keeps failing while other workers do them well. The peer that answers gives it only a
+            rare trial job of those, until one succeeds.
         attributes:
           type: object
           additionalProperties: {type: string}
@@ -3918,7 +3924,20 @@ components:
         reach:
           anyOf: [{$ref: "#/components/schemas/Reach"}, {type: "null"}]
           description: Null for a peer that was never dialled from here, and for this peer while it cannot tell.
-      required: [attributes, capabilities, lastSeen, load, name, obstacles, peerId, reach, self, version, workTypes]
+      required: [attributes, capabilities, failing, lastSeen, load, name, obstacles, peerId, reach, self, version, workTypes]
+
+    FailingType:
+      type: object
+      description: A work type of which a worker gets only trial jobs.
+      properties:
+        type: {type: string}
+        lastJob:
+          type: string
+          description: Id of the latest job that the worker has failed.
+        lastError:
+          type: [string, "null"]
+          description: The error of that attempt; null if the client may not read that job.
+      required: [lastError, lastJob, type]
 
     Reach:
       type: object

@@ -540,6 +540,46 @@ class PageIT extends PageFixture {
   }
 
   @Test
+  void poolCanBeAllowedToReturnChildren() {
+    browser.open(page("laptop"));
+    browser.click("Add a machine");
+    browser.see("Members");
+
+    browser.fill("Work types", "scan");
+    browser.fill("Pool", "scanners");
+    browser.script("document.getElementById('invited-children').labels[0].click()");
+    browser.click("Invite a worker");
+
+    browser.see("scanners scan with children Remove the pool");
+  }
+
+  @Test
+  void machineThatKeepsFailingShowsItsLastErrorAsText() {
+    browser.open(page("laptop"));
+    browser.see("Add a machine");
+
+    String shown =
+        browser.script(
+            """
+            const load = name => import(new URL(`page/${name}.js`, document.baseURI));
+            return Promise.all([load('network'), load('machine')]).then(async ([{network}, page]) => {
+              await network.whenRead();
+              const failing = [{type: 'scan', lastJob: 'a', lastError: '<b>No decoder</b>'}];
+              network.machines.push({peerId: 'broken', workTypes: ['scan'], attributes: {}, load: {running: 0}, failing});
+              const element = document.createElement('div');
+              await page.show({element, id: 'broken', signal: AbortSignal.abort(), may: () => false});
+              network.machines.pop();
+              return element.textContent + element.querySelector('.note a').hash;
+            })
+            """);
+
+    assertThat(shown)
+        .contains("Keeps failing scan, and gets only trial jobs.")
+        .contains("Last error in scan: <b>No decoder</b>")
+        .endsWith("#/jobs/a");
+  }
+
+  @Test
   void removedMachineIsNoMemberAnyMore(@TempDir Path folder) throws Exception {
     KeyPair phone = KeyPair.generate(new SecureRandom());
     Invitation invitation = peer("laptop").getBean(NetworkMembers.class).invite(Rights.FULL);

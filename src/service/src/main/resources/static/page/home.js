@@ -182,7 +182,7 @@ function offCard(one) {
  *
  * @param known jobs that run there: a machine announces its load only now and then
  */
-export function load({ peerId, load: of, workTypes, obstacles = {} }, known = 0) {
+export function load({ peerId, load: of, workTypes, obstacles = {}, failing = [] }, known = 0) {
   const reasons = [...new Set(Object.values(obstacles))];
   const running = Math.max(of.running, known);
   const pauseEnd = network.pauses.get(peerId);
@@ -194,6 +194,7 @@ export function load({ peerId, load: of, workTypes, obstacles = {} }, known = 0)
   return [
     h('p', null, h('span', { class: 'status', 'data-status': running ? 'RUNNING' : 'QUEUED' }, state.filter(Boolean).join(', '))),
     reasons.length > 0 && h('p', { class: 'danger' }, `No ${Object.keys(obstacles).join(', ')} jobs: ${reasons.join('; ')}.`),
+    failing.length > 0 && h('p', { class: 'danger' }, `Keeps failing ${failing.map(({ type }) => type).join(', ')}, and gets only trial jobs.`),
     h('p', { class: 'meters' }, meter('CPU', of.cpu), meter('Memory', of.memory)),
   ];
 }

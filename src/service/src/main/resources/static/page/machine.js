@@ -22,6 +22,7 @@ export async function show({ element, id, signal, may }) {
     const connection = seen.connections.find(other => other.peerId === id);
     render(body, heading(peerName(known?.name ?? connection?.name, id)),
       one?.load && h('div', { class: 'card wide' }, load(one)),
+      one?.failing?.map(lastFailure),
       !one && h('p', { class: 'note warn' }, 'This machine is off, or cannot be reached.'),
       facts([
         ...hardware(one?.attributes ?? {}),
@@ -67,6 +68,11 @@ export async function show({ element, id, signal, may }) {
   network.addEventListener('change', draw, { signal });
   draw();
   read();
+}
+
+/** The peer leaves the error out if this client may not read the job. */
+function lastFailure({ type, lastJob, lastError }) {
+  return lastError ? h('p', { class: 'note bad' }, h('a', { href: link('jobs/' + lastJob) }, `Last error in ${type}`), ': ', lastError) : null;
 }
 
 const HARDWARE = ['name', 'cpus', 'memory-mb', 'gpus', 'gpu-model', 'os', 'arch'];

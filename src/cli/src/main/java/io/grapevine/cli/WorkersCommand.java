@@ -21,7 +21,7 @@ final class WorkersCommand extends ListCommand {
   @Override
   List<String> row(JsonNode worker) {
     StringJoiner types = new StringJoiner(", ");
-    worker.path("workTypes").forEach(type -> types.add(type.asString("")));
+    worker.path("workTypes").forEach(type -> types.add(describe(type.asString(""), worker)));
     worker
         .path("obstacles")
         .forEachEntry(
@@ -31,5 +31,17 @@ final class WorkersCommand extends ListCommand {
         text(worker.path("load"), "running"),
         Terminal.localTime(worker.path("lastSeen")),
         types.toString());
+  }
+
+  private static String describe(String type, JsonNode worker) {
+    for (JsonNode failing : worker.path("failing")) {
+      if (text(failing, "type").equals(type)) {
+        String error =
+            failing.path("lastError").stringValueOpt().orElse("job " + text(failing, "lastJob"));
+        return "%s (keeps failing, gets only trial jobs: %s)"
+            .formatted(type, error.strip().replaceAll("\\s+", " "));
+      }
+    }
+    return type;
   }
 }

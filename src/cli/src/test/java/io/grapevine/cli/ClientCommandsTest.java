@@ -345,6 +345,20 @@ class ClientCommandsTest {
     assertThat(user.out()).contains("echo (unable: its disk is full)");
   }
 
+  @Test
+  void workersNamesTheLastErrorOfAFailingTypeOrElseItsJob() {
+    var failing =
+        List.of(
+            Map.of("type", "a", "lastError", "no\n codec"), Map.of("type", "b", "lastJob", JOB));
+    var worker = Map.of("load", Map.of(), "workTypes", List.of("a", "b"), "failing", failing);
+    answer(200, Map.of("items", List.of(worker)));
+
+    assertThat(run("workers")).isZero();
+
+    assertThat(user.out())
+        .contains("a (keeps failing, gets only trial jobs: no codec)", "jobs: job " + JOB);
+  }
+
   @ParameterizedTest
   @CsvSource({
     "show ID, GET /api/v1/jobs/NEW",

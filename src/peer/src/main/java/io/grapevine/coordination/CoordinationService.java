@@ -5,6 +5,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.Quarantine;
 import io.grapevine.job.WaitReason;
 import java.io.IOException;
 import java.time.Duration;
@@ -96,6 +97,11 @@ public interface CoordinationService {
 
   /** The known peers, this one included, in the order of their ids. */
   List<KnownPeer> workers();
+
+  /**
+   * The workers to which this requester gives only trial jobs of a type. Waits a second at most.
+   */
+  Set<Quarantine> quarantines();
 
   /** The connections of this peer. */
   NetworkSnapshot network();

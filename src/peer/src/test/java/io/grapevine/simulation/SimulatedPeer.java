@@ -1,5 +1,7 @@
 package io.grapevine.simulation;
 
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.libp2p.peer.PeerId;
@@ -16,6 +18,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One peer with the production's scheduler and worker. It can die and live again, with the same id
@@ -39,6 +42,22 @@ final class SimulatedPeer {
   private Instant unableUntil = Instant.MIN;
   private Instant fullUntil = Instant.MIN;
   private Detection detection = Detection.AT_OFFER;
+
+  /** What makes its worker fail every job at once, also after a restart. */
+  @Nullable Defect defect;
+
+  enum Defect {
+    /** The worker fails, and allows a retry. */
+    NO_ENCODER,
+    /** The worker takes every payload for bad input, which ends the job. */
+    NO_DECODER;
+
+    Failure failure() {
+      return this == NO_ENCODER
+          ? Failure.transientFailure(FailureCode.WORK_FAILED, "no encoder")
+          : Failure.permanent(FailureCode.INPUT_REJECTED, "not a video");
+    }
+  }
 
   /** The first step at which a worker notices that it is unable to work. */
   enum Detection {

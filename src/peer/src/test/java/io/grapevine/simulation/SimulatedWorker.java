@@ -256,6 +256,10 @@ final class SimulatedWorker {
       later(world.upTo(5), new WorkerEvent.RunFailed(assignment, unable));
       return;
     }
+    if (peer.defect != null) {
+      later(world.upTo(5), new WorkerEvent.RunFailed(assignment, peer.defect.failure()));
+      return;
+    }
 
     long longest = behaviour == Behaviour.SLOW ? 40_000 : 2_000;
     // Even among short jobs a few are long, so that those behind them go back.

@@ -22,6 +22,7 @@ import io.grapevine.scheduler.ReconnectPolicy;
 import io.grapevine.scheduler.SchedulerConfig;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.queue.JobQueueLimits;
+import io.grapevine.simulation.SimulatedPeer.Defect;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Randomised;
 import io.grapevine.testing.Settings;
@@ -91,10 +92,14 @@ final class Simulation {
    */
   private final boolean hasSickMachines;
 
+  /** Whether the second worker fails every job at once, as it does for a third of the seeds. */
+  private final boolean hasBrokenWorker;
+
   private Simulation(long seed, Transcript transcript) {
     random = Randomised.ofSeed(seed);
     isDiverse = seed % 2 != 0;
     hasSickMachines = Math.floorMod(seed, 4) >= 2;
+    hasBrokenWorker = Math.floorMod(seed, 3) == 0;
     world = new World(random, FaultRates.any(random), transcript);
     network = new Network(world);
     boolean hasSlowLinks = Math.floorMod(seed, 5) == 3;
@@ -174,6 +179,10 @@ final class Simulation {
 
   private Safety runStorm() {
     populate();
+    SimulatedPeer second = network.peers().get(1);
+    if (hasBrokenWorker) {
+      second.defect = random.nextBoolean() ? Defect.NO_ENCODER : Defect.NO_DECODER;
+    }
     for (int count = 3 + random.nextInt(10); count > 0; count--) {
       world.after(world.upTo(10_000), this::submitAny);
     }
@@ -194,6 +203,10 @@ final class Simulation {
     heal();
     world.runFor(LONGEST_TIMEOUT.plus(slack));
     requireEverythingIsOver();
+    if (second.defect == Defect.NO_DECODER) {
+      // The probe could be its trial job.
+      second.defect = null;
+    }
     probe();
     safety.recovered(network.peers().stream().mapToLong(SimulatedPeer::recovered).sum());
     return safety;

@@ -28,6 +28,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.Quarantine;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeLedger;
@@ -63,6 +64,7 @@ public final class FakeCoordinationService
   private volatile JobTrees trees = new StubJobTrees() {};
   private final FakeLedger ledger = new FakeLedger();
   private final List<KnownPeer> workers = new ArrayList<>();
+  private final Set<Quarantine> quarantines = new HashSet<>();
   private NetworkSnapshot network =
       new NetworkSnapshot(Peers.SELF, List.of(), List.of(), List.of(), Map.of());
   private final PeerNames names = new PeerNames(Peers.SELF, "me", new NoArchive());
@@ -90,6 +92,7 @@ public final class FakeCoordinationService
     cancelled.clear();
     ledger.clear();
     workers.clear();
+    quarantines.clear();
     // Controllers keep this instance, and PeerNames has no way to forget all peers.
     for (String field : List.of("names", "counts")) {
       ((Map<?, ?>) requireNonNull(ReflectionTestUtils.getField(names, field))).clear();
@@ -167,6 +170,11 @@ public final class FakeCoordinationService
   public synchronized void know(KnownPeer peer) {
     workers.add(peer);
     workers.sort(Comparator.comparing(known -> known.announcement().peer()));
+  }
+
+  /** A quarantine to be shown. */
+  public synchronized void quarantine(Quarantine quarantine) {
+    quarantines.add(quarantine);
   }
 
   /** The network to be shown. */
@@ -410,6 +418,11 @@ public final class FakeCoordinationService
   @Override
   public synchronized List<KnownPeer> workers() {
     return List.copyOf(workers);
+  }
+
+  @Override
+  public synchronized Set<Quarantine> quarantines() {
+    return Set.copyOf(quarantines);
   }
 
   @Override

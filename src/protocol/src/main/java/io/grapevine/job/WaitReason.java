@@ -51,6 +51,10 @@ public record WaitReason(
     RETRY,
     /** The payload does not fit the schemas of the workers that are ready. */
     MISMATCH,
+    /** Only one worker has failed the job, so its last attempt waits for another. */
+    OTHER_WORKER,
+    /** The workers that are there keep failing, and one that does well has just left. */
+    QUARANTINE,
     /** Workers have hit a rate limit of a service that they call. The refusals give the details. */
     THROTTLED,
     /** An administrator has paused the queue of its type. */
@@ -59,6 +63,8 @@ public record WaitReason(
     RATE_LIMIT,
     /** This requester has reached its limit of active jobs. */
     REQUESTER_FULL,
+    /** The requester's disk has no room for the history of another attempt. */
+    DISK_FULL,
     /** Workers for the job are known, but only another requester knows how busy they are. */
     SLOT
   }

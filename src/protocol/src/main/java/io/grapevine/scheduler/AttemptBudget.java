@@ -2,10 +2,12 @@ package io.grapevine.scheduler;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
+import io.grapevine.libp2p.peer.PeerId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * All attempts of one job, and the limit on their number. A client limits how often its job is
@@ -65,11 +67,22 @@ final class AttemptBudget {
   }
 
   int starts() {
-    return (int)
-        attempts.stream()
-            .filter(Attempt::isCharged)
-            .filter(each -> !forgivesStops || each.end != AttemptEnd.HANDED_BACK)
-            .count();
+    return (int) charged().count();
+  }
+
+  private Stream<Attempt> charged() {
+    return attempts.stream()
+        .filter(Attempt::isCharged)
+        .filter(each -> !forgivesStops || each.end != AttemptEnd.HANDED_BACK);
+  }
+
+  /** If exactly one start is left, the worker that has used all the others. */
+  Optional<PeerId> onlyWorkerBeforeLastStart() {
+    if (attempts.isEmpty() || starts() != maxStarts - 1) {
+      return Optional.empty();
+    }
+    List<PeerId> workers = charged().map(each -> each.worker).distinct().toList();
+    return workers.size() == 1 ? Optional.of(workers.getFirst()) : Optional.empty();
   }
 
   /** Whether another start would be allowed after the open attempt, even if that is unconfirmed. */

@@ -9,6 +9,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Kind;
+import io.grapevine.job.Quarantine;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.WorkType;
@@ -79,6 +80,9 @@ final class Dispatcher {
   /** The most registries that are examined for eviction when a new one is added. */
   private static final int MAX_LOOKS = 16;
 
+  /** The reliability is remembered for so many pairs of a type and a worker. */
+  private static final int MAX_RELIABILITIES = 10_000;
+
   /** Answers are accepted for this many of the latest offers. */
   private static final int MAX_OFFERS = 10_000;
 
@@ -119,6 +123,7 @@ final class Dispatcher {
   private final Set<Lane> granted = new LinkedHashSet<>();
 
   private final SequencedMap<Kind, WorkerRegistry> registries = new LinkedHashMap<>();
+  private final Map<WorkerOfType, Reliability> reliabilities = new BoundedMap<>(MAX_RELIABILITIES);
   private final Map<Long, Asked> offers = new BoundedMap<>(MAX_OFFERS);
   private long latestOffer;
 
@@ -157,6 +162,8 @@ final class Dispatcher {
       return new SlotOrigin(new OfferAnswer(bid.offer(), now, bid.slots()), at, recipients, false);
     }
   }
+
+  private record WorkerOfType(PeerId worker, WorkType type) {}
 
   Dispatcher(
       PeerId self,
@@ -202,7 +209,12 @@ final class Dispatcher {
         registries.putLast(oldest.getKey(), oldest.getValue());
       }
     }
-    return registries.computeIfAbsent(kind, _ -> new WorkerRegistry());
+    return registries.computeIfAbsent(
+        kind, _ -> new WorkerRegistry(worker -> reliability(worker, kind.type())));
+  }
+
+  private Reliability reliability(PeerId worker, WorkType type) {
+    return reliabilities.computeIfAbsent(new WorkerOfType(worker, type), _ -> new Reliability());
   }
 
   // Events
@@ -238,7 +250,7 @@ final class Dispatcher {
           if (refusal.reason() == RefusalReason.BUSY) {
             registry.worker(refusal.worker()).busy(refusal.offer(), now);
           } else {
-            registry.absent(refusal.worker());
+            registry.absent(refusal.worker(), now);
             registry.offers().refused(refusal);
           }
         });
@@ -267,7 +279,7 @@ final class Dispatcher {
 
   /** Forgets the slots of a peer whose last connection has closed. */
   void disconnected(PeerId peer) {
-    registries.values().forEach(registry -> registry.disconnected(peer));
+    registries.values().forEach(registry -> registry.disconnected(peer, effects.now()));
 
     changed();
   }
@@ -543,6 +555,9 @@ final class Dispatcher {
         isFree
             ? bids(job, registry, worker, now)
             : List.of(worker.scored(true, registry.usualSeconds(), now));
+    if (registry.isInQuarantine(worker, job::suits, now)) {
+      worker.reliability().beginTrial(now);
+    }
     List<Grant> grants = new ArrayList<>();
     while (grants.size() < count) {
       AwardToken token = AwardToken.draw(random);
@@ -661,6 +676,18 @@ final class Dispatcher {
   /** The number of jobs of this one's kind that wait for credit. */
   int waiting(JobSpec job) {
     return fairQueue.size(Kind.of(job));
+  }
+
+  /** The workers that were in quarantine when they were last asked for jobs. */
+  Set<Quarantine> quarantines() {
+    Set<Quarantine> found = new LinkedHashSet<>();
+    registries.forEach(
+        (kind, registry) ->
+            registry.workers().stream()
+                .filter(it -> it.reliability().keepsFailing())
+                .filter(it -> registry.isInQuarantine(it, _ -> true, it.availableAt()))
+                .forEach(it -> found.add(it.reliability().describe(it.id(), kind.type()))));
+    return found;
   }
 
   /** Whether a kind that can expect a bid has to let other kinds make their offers first. */

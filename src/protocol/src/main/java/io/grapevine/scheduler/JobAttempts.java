@@ -50,6 +50,9 @@ import org.jspecify.annotations.Nullable;
  * its third start, C's result arrives after all. It is accepted, because the first result wins,
  * whichever attempt it comes from.
  *
+ * <p>One worker does not get all attempts while there is another that could try, even if that one
+ * is busy: see {@link #awaitedForLastAttempt}.
+ *
  * <p>Two rules limit fail-over. A failure that is not retryable ends the job, so bad input is not
  * tried on every worker (but see {@link Mismatches}). And an at-most-once job ends as soon as a
  * worker that may have begun is lost.
@@ -63,6 +66,12 @@ final class JobAttempts implements WaitingJob {
    * How long a job waits for new bidders when all known workers back off until after its deadline.
    */
   static final Duration LAST_CHANCE = Duration.ofSeconds(1);
+
+  /**
+   * A job whose last attempt waits for another worker stays in the store this long, if memory is
+   * scarce. Otherwise the worker that has failed it would claim it again at once.
+   */
+  private static final Duration LAST_ATTEMPT_DELAY = Duration.ofSeconds(30);
 
   /** The time that a job is held counts towards its own timeout, which must leave room. */
   private static final Duration MIN_HELD_TIMEOUT = Duration.ofSeconds(5);
@@ -197,12 +206,41 @@ final class JobAttempts implements WaitingJob {
   }
 
   @Override
-  public boolean mayStartAt(KnownWorker worker, Instant at) {
+  public boolean suits(KnownWorker worker) {
     return worker.accepts(spec)
         && !mismatches.rulesOut(worker)
+        && !backoff.rulesOut(worker.id())
+        && !attempts.has(each -> each.isOpen() && each.worker.equals(worker.id()));
+  }
+
+  @Override
+  public boolean mayStartAt(KnownWorker worker, Instant at) {
+    return suits(worker)
         && at.isBefore(deadline)
         && !backoff.isBackingOff(worker.id(), at)
-        && !attempts.has(each -> each.isOpen() && each.worker.equals(worker.id()));
+        && (attempts.onlyWorkerBeforeLastStart().filter(worker.id()::equals).isEmpty()
+            || awaitedForLastAttempt(at).isEmpty());
+  }
+
+  /**
+   * The other workers for which the last attempt is kept, if one worker has failed all earlier
+   * ones. They may be busy, or have left a moment ago. One that does much worse is not worth the
+   * wait.
+   */
+  List<KnownWorker> awaitedForLastAttempt(Instant at) {
+    KnownWorker failed = attempts.onlyWorkerBeforeLastStart().map(registry::worker).orElse(null);
+    if (failed == null) {
+      return List.of();
+    }
+    return registry.workers().stream()
+        .filter(it -> it != failed && it.wasAvailable(at) && suits(it))
+        .filter(it -> !it.reliability().isOutlierBeside(failed.reliability().failureRate()))
+        .toList();
+  }
+
+  @Override
+  public boolean isLastRetry() {
+    return attempts.starts() > 0 && attempts.starts() == spec.maxAttempts() - 1;
   }
 
   @Override
@@ -223,6 +261,9 @@ final class JobAttempts implements WaitingJob {
       registry.workers().stream()
           .filter(mismatches::rulesOut)
           .forEach(it -> backingOff.add(it.id()));
+    }
+    if (!awaitedForLastAttempt(now()).isEmpty()) {
+      attempts.onlyWorkerBeforeLastStart().ifPresent(backingOff::add);
     }
     return backingOff;
   }
@@ -620,9 +661,9 @@ final class JobAttempts implements WaitingJob {
       failOver(attempt, AttemptEnd.WORK_FAILED, failure.detail(), true);
     } else {
       end(attempt, AttemptEnd.WORK_FAILED, failure.detail());
-      if (failure.retryable()) {
-        registry.worker(attempt.worker).failed(false, now());
-      }
+      registry
+          .worker(attempt.worker)
+          .failed(spec.id(), AttemptEnd.WORK_FAILED, failure.detail(), now());
       failForGood(attempt, failure);
     }
   }
@@ -694,15 +735,10 @@ final class JobAttempts implements WaitingJob {
       recordStart(attempt, false);
     }
     end(attempt, end, detail);
-    KnownWorker worker = registry.worker(attempt.worker);
     switch (end) {
       // These are no fault of the worker.
       case DECLINED, NOT_BEGUN, HANDED_BACK -> {}
-      case WORK_FAILED -> worker.failed(false, now());
-      default -> {
-        worker.failed(true, now());
-        worker.forgetSlots();
-      }
+      default -> registry.worker(attempt.worker).failed(spec.id(), end, detail, now());
     }
     if (mayHaveStarted && spec.options().delivery() == Delivery.AT_MOST_ONCE) {
       end(outcomes.possiblyStarted(attempt), null);
@@ -734,10 +770,14 @@ final class JobAttempts implements WaitingJob {
    * there; zero if it may start at any.
    */
   Duration backoffLeft(Instant now) {
-    return backoff
-        .end(now)
-        .map(end -> Duration.between(now, min(end, deadline)))
-        .orElse(Duration.ZERO);
+    Duration left =
+        backoff
+            .end(now)
+            .map(end -> Duration.between(now, min(end, deadline)))
+            .orElse(Duration.ZERO);
+    return awaitedForLastAttempt(now).isEmpty()
+        ? left
+        : max(left, min(LAST_ATTEMPT_DELAY, timeLeft().dividedBy(2)));
   }
 
   void endBackoffs() {

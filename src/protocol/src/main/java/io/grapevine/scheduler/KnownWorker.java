@@ -2,8 +2,10 @@ package io.grapevine.scheduler;
 
 import static io.grapevine.limits.Comparables.max;
 
+import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AwardToken;
 import io.grapevine.job.Failure;
+import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Usage;
 import io.grapevine.job.data.Bytes;
@@ -47,25 +49,13 @@ import org.jspecify.annotations.Nullable;
  * Until the worker has been compared with another one, the time in its own bid is used. If the
  * median of its current attempts is longer than that, the median counts, so a machine that has
  * slowed down is noticed before it delivers.
- *
- * <p>Failures work like a circuit breaker. After three in a row, or one silence, the worker
- * <em>rests</em>: it gets a job only if no other worker can. The rest lasts a second and doubles
- * with each further failure, up to 64 s. A success ends it.
  */
 final class KnownWorker {
   /** A worker that did not answer for this long may be gone. */
   private static final Duration PRESENT = Duration.ofSeconds(5);
 
-  /**
-   * The number of consecutive failures after which a worker rests. Fewer failures may be the fault
-   * of the jobs.
-   */
-  private static final int MIN_FAILURES = 3;
-
-  /** The length of the first rest, which doubles with each further failure. */
-  private static final Duration REST = Duration.ofSeconds(1);
-
-  private static final int MAX_REST_DOUBLINGS = 6;
+  /** A worker that has left or paused is expected back for this long, as after a restart. */
+  private static final Duration ABSENCE_GRACE = Duration.ofMinutes(1);
 
   /**
    * A slot expires this much earlier here than at the worker, to leave time for the award to
@@ -88,6 +78,7 @@ final class KnownWorker {
   private static final int MAX_REFUSED_CLIENTS = 1_000;
 
   private final PeerId id;
+  private final Reliability reliability;
   private final Deque<FreeSlot> slots = new ArrayDeque<>();
   private final Map<AwardToken, Stopwatch> running = new LinkedHashMap<>();
 
@@ -121,8 +112,11 @@ final class KnownWorker {
   private @Nullable Instant bidAwaitedSince;
   private Instant workedAt = Instant.MIN;
   private boolean hasRun;
-  private int failures;
-  private Instant restsUntil = Instant.MIN;
+
+  /**
+   * When it last bid, was busy, or worked on a job. This outlasts a refusal and a disconnection.
+   */
+  private Instant availableAt = Instant.MIN;
 
   /** Its latest bid's attributes and time, which outlast a disconnection. */
   private Attributes bidAttributes = Attributes.NONE;
@@ -137,8 +131,9 @@ final class KnownWorker {
 
   private record FreeSlot(Slot slot, Instant until) {}
 
-  KnownWorker(PeerId id) {
+  KnownWorker(PeerId id, Reliability reliability) {
     this.id = id;
+    this.reliability = reliability;
   }
 
   PeerId id() {
@@ -152,11 +147,15 @@ final class KnownWorker {
     answer = new OfferAnswer(offer, now, 0);
     saidBusy = true;
     heardAt = now;
+    availableAt = now;
     obtainable = 0;
   }
 
   /** Marks the worker as absent, because it has refused this kind of job or has disconnected. */
-  void absent() {
+  void absent(Instant now) {
+    if (heardAt.isAfter(Instant.MIN)) {
+      availableAt = now; // An idle worker is not asked, so its last answer holds until now.
+    }
     heardAt = Instant.MIN;
     forgetSlots();
     refusedClients.clear(); // It may come back with other settings.
@@ -184,6 +183,7 @@ final class KnownWorker {
     answer = origin.bid();
     saidBusy = false;
     heardAt = now;
+    availableAt = now;
     bidAwaitedSince = null;
     load = bid.load();
     attributes = bid.attributes();
@@ -239,6 +239,15 @@ final class KnownWorker {
     return !running.isEmpty()
         || !slots.isEmpty()
         || now.isBefore(max(heardAt, Instant.EPOCH).plus(PRESENT));
+  }
+
+  /** Whether less than a minute lies between its last sign of availability and this time. */
+  boolean wasAvailable(Instant at) {
+    return at.isBefore(availableAt.plus(ABSENCE_GRACE));
+  }
+
+  Instant availableAt() {
+    return availableAt;
   }
 
   // Slots
@@ -346,6 +355,7 @@ final class KnownWorker {
   /** Records that a heartbeat or result has arrived from any attempt at this worker. */
   void works(Instant now) {
     workedAt = now;
+    availableAt = now;
   }
 
   boolean hasWorkedSince(Instant instant) {
@@ -381,8 +391,7 @@ final class KnownWorker {
    * A job succeeded. The stopwatch is absent for a result that came after its attempt had ended.
    */
   void succeeded(@Nullable Stopwatch stopwatch) {
-    failures = 0;
-    restsUntil = Instant.MIN;
+    reliability.succeeded();
     if (stopwatch != null) {
       latest.addLast(stopwatch);
       while (latest.size()
@@ -392,23 +401,22 @@ final class KnownWorker {
     }
   }
 
-  /**
-   * The worker failed, so that another one had to do the job.
-   *
-   * @param isSilent whether the worker was lost, timed out or sent an invalid result; one such
-   *     failure is enough for a rest
-   */
-  void failed(boolean isSilent, Instant now) {
-    failures = isSilent ? Math.max(failures + 1, MIN_FAILURES) : failures + 1;
-    if (failures >= MIN_FAILURES) {
-      int doublings = Math.min(failures - MIN_FAILURES, MAX_REST_DOUBLINGS);
-      restsUntil = now.plus(REST.multipliedBy(1L << doublings));
+  /** An attempt has ended by a fault of its handler or of this worker. */
+  void failed(JobId job, AttemptEnd end, String error, Instant now) {
+    reliability.failed(job, end, error, now);
+    if (end != AttemptEnd.WORK_FAILED) {
+      forgetSlots();
+      return;
+    }
+    availableAt = now;
+    if (reliability.isSuspect()) {
+      credit.stop();
     }
   }
 
-  /** Whether the worker is resting after failures, so that any other worker is preferred. */
-  boolean isResting(Instant now) {
-    return now.isBefore(restsUntil);
+  /** All kinds of one work type share this record. */
+  Reliability reliability() {
+    return reliability;
   }
 
   // Time

@@ -74,7 +74,7 @@ final class Lane implements WaitingJob {
   }
 
   @Override
-  public boolean mayStartAt(KnownWorker worker, Instant now) {
+  public boolean suits(KnownWorker worker) {
     return worker.accepts(sample)
         || (worker.isAllowed(sample) && isSplitBy(worker.maxPayloadSize()));
   }

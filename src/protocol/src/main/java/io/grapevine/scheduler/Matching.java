@@ -24,8 +24,9 @@ import java.util.function.ToDoubleFunction;
  * waiting. The aim is the earliest expected result, which is not always the first free slot.
  *
  * <ol>
- *   <li>A worker is eligible if it accepts the job, has not failed a moment ago, and is not held
- *       back by the {@link Throttle}. A worker that has tried this job before comes last.
+ *   <li>A worker is eligible if it accepts the job, and is held back neither by its {@link
+ *       Reliability} nor by the {@link Throttle}. A worker that has tried this job before comes
+ *       last.
  *   <li>The slot with the soonest expected result wins. Estimates within 25 % count as equal, and
  *       then the least used worker wins, as masa-oracle issue 507 asks. Missing a soft requirement
  *       counts like being slower. With the policy {@link SelectionPolicy#FAIR}, the worker that has
@@ -150,7 +151,8 @@ final class Matching {
             || best.seconds >= LONG_SECONDS
             || best.cost > best.seconds;
     Instant answersBy =
-        askedAt.plus(preferred != null ? MAX_PATIENCE : part(best.seconds, PATIENCE_PARTS));
+        askedAt.plus(
+            preferred != null || isTried ? MAX_PATIENCE : part(best.seconds, PATIENCE_PARTS));
     if (isWorthAnswers && now.isBefore(answersBy)) {
       return waitUntil(answersBy);
     }
@@ -243,8 +245,13 @@ final class Matching {
     List<KnownWorker> workers = new ArrayList<>(registry.workers());
     workers.removeIf(one -> !(one.isPresent(now) || one.hasRoom()) || !job.mayStartAt(one, now));
     workers.removeIf(one -> isDelayedUntil(registry.throttle().nextAt(one.id()), now));
-    if (workers.stream().anyMatch(one -> !one.isResting(now))) {
-      workers.removeIf(one -> one.isResting(now));
+    if (workers.stream().anyMatch(one -> one.reliability().isSuspect())) {
+      double best = registry.bestFailureRate(job::suits, now);
+      workers.removeIf(
+          one ->
+              one.reliability().isOutlierBeside(best)
+                  && ((job.isLastRetry() && one.reliability().keepsFailing())
+                      || isDelayedUntil(one.reliability().nextTrialAt(), now)));
     }
     if (workers.stream()
         .anyMatch(one -> !job.hasTried(one.id()) && (one.free(now) > 0 || one.hasRoom()))) {

@@ -118,6 +118,11 @@ final class RetryBackoff {
     commonEnd = Instant.MIN;
   }
 
+  /** Whether this worker has said that it can never do the job. */
+  boolean rulesOut(PeerId worker) {
+    return NEVER.equals(ends.get(worker));
+  }
+
   /** Whether this worker must not have the job yet. */
   boolean isBackingOff(PeerId worker, Instant now) {
     return isBackingOff(now) || now.isBefore(ends.getOrDefault(worker, Instant.MIN));

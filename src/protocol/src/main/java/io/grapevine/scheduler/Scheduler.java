@@ -10,6 +10,7 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Kind;
 import io.grapevine.job.Outcome;
+import io.grapevine.job.Quarantine;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.DamagedDataException;
@@ -278,6 +279,11 @@ public final class Scheduler {
   /** Whether the queue of a job is paused, whichever requester has that job. */
   public boolean isPaused(JobSpec job) {
     return startBudgets.of(job).isPaused();
+  }
+
+  /** The workers that get only trial jobs of a type. */
+  public Set<Quarantine> quarantines() {
+    return dispatcher.quarantines();
   }
 
   /**

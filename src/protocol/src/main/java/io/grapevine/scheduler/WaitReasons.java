@@ -35,6 +35,13 @@ record WaitReasons(Dispatcher dispatcher, JobQueue queue) {
       return throttled(job.spec, limits, now);
     }
     WaitReason reason = inQueue(id, job, now);
+    List<AwaitedWorker> others =
+        job.awaitedForLastAttempt(now).stream()
+            .map(it -> new AwaitedWorker(it.id(), null))
+            .toList();
+    if (!others.isEmpty() && (reason.cause() == Cause.RETRY || reason.cause() == Cause.BUSY)) {
+      return new WaitReason(Cause.OTHER_WORKER, others, reason.refusals(), 1);
+    }
     if (reason.cause() != Cause.RETRY) {
       return reason;
     }
@@ -103,10 +110,13 @@ record WaitReasons(Dispatcher dispatcher, JobQueue queue) {
     List<KnownWorker> able =
         registry(job).present(job, now).filter(one -> one.accepts(job)).toList();
     List<KnownWorker> allowed = able.stream().filter(one -> waiting.mayStartAt(one, now)).toList();
-    List<KnownWorker> free =
-        allowed.stream().filter(one -> !one.isResting(now) && !isBusy(one, now)).toList();
-    List<KnownWorker> busy =
+    List<KnownWorker> trusted =
         allowed.stream()
+            .filter(one -> !registry(job).isInQuarantine(one, waiting::suits, now))
+            .toList();
+    List<KnownWorker> free = trusted.stream().filter(one -> !isBusy(one, now)).toList();
+    List<KnownWorker> busy =
+        trusted.stream()
             .filter(one -> isBusy(one, now))
             .filter(one -> free.stream().allMatch(other -> isBetter(job, one, other, usual, now)))
             .toList();
@@ -124,6 +134,8 @@ record WaitReasons(Dispatcher dispatcher, JobQueue queue) {
           registry(job).present(job, now).anyMatch(one -> one.isAllowed(job))
               ? Cause.TOO_LARGE
               : Cause.NO_WORKER;
+    } else if (trusted.isEmpty()) {
+      cause = Cause.QUARANTINE;
     } else if (busy.isEmpty()) {
       cause = Cause.TURN;
     } else {

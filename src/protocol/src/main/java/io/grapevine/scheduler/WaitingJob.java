@@ -11,9 +11,19 @@ import java.time.Instant;
 interface WaitingJob {
   JobSpec spec();
 
+  /** Whether this worker could do the job, now or after a backoff. */
+  default boolean suits(KnownWorker worker) {
+    return worker.accepts(spec());
+  }
+
   /** Whether this worker may have the job now. */
   default boolean mayStartAt(KnownWorker worker, Instant now) {
-    return worker.accepts(spec());
+    return suits(worker);
+  }
+
+  /** Whether the job has failed and has one attempt left, which a trial must not use up. */
+  default boolean isLastRetry() {
+    return false;
   }
 
   /** Whether this worker had the job before. */

@@ -13,6 +13,8 @@ import java.util.Collection;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +39,12 @@ final class WorkerRegistry {
   /** The number of jobs in memory that refer to this registry. */
   private int jobs;
 
+  private final Function<PeerId, Reliability> reliabilities;
+
+  WorkerRegistry(Function<PeerId, Reliability> reliabilities) {
+    this.reliabilities = reliabilities;
+  }
+
   void countJobs(int change) {
     jobs += change;
   }
@@ -54,6 +62,26 @@ final class WorkerRegistry {
     return workers().stream().filter(it -> it.isPresent(now) && job.options().accepts(it.id()));
   }
 
+  /**
+   * The lowest failure rate among the suitable workers that have had such a job and were available
+   * lately; 1 if there is none.
+   */
+  double bestFailureRate(Predicate<KnownWorker> isSuitable, Instant now) {
+    return workers().stream()
+        .filter(it -> it.hasRun() && it.wasAvailable(now) && isSuitable.test(it))
+        .mapToDouble(it -> it.reliability().failureRate())
+        .min()
+        .orElse(1);
+  }
+
+  /**
+   * Whether a worker keeps failing beside a suitable one that does well; see {@link Reliability}.
+   */
+  boolean isInQuarantine(KnownWorker worker, Predicate<KnownWorker> isSuitable, Instant now) {
+    return worker.reliability().isSuspect()
+        && worker.reliability().isOutlierBeside(bestFailureRate(isSuitable, now));
+  }
+
   Throttle throttle() {
     return throttle;
   }
@@ -63,20 +91,20 @@ final class WorkerRegistry {
   }
 
   KnownWorker worker(PeerId id) {
-    return workers.computeIfAbsent(id, KnownWorker::new);
+    return workers.computeIfAbsent(id, _ -> new KnownWorker(id, reliabilities.apply(id)));
   }
 
   /** Marks a worker as absent, because it has refused this kind of job or has disconnected. */
-  void absent(PeerId id) {
+  void absent(PeerId id, Instant now) {
     offers.forgetRefusal(id);
     KnownWorker worker = workers.get(id);
     if (worker != null) {
-      worker.absent();
+      worker.absent(now);
     }
   }
 
-  void disconnected(PeerId id) {
-    absent(id);
+  void disconnected(PeerId id, Instant now) {
+    absent(id, now);
     Optional.ofNullable(workers.get(id)).ifPresent(KnownWorker::forgetAttributes);
   }
 
@@ -141,6 +169,7 @@ final class WorkerRegistry {
     Slot slot = new Slot(grant.reservation(), grant.slot());
     Optional.ofNullable(worker(grant.worker()).ended(grant.token(), slot, Duration.ZERO, now))
         .ifPresent(Stopwatch::close);
+    worker(grant.worker()).reliability().allowTrial();
   }
 
   /** An attempt is over, or has left this scheduler. */

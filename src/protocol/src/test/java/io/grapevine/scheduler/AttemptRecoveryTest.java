@@ -203,9 +203,13 @@ class AttemptRecoveryTest {
   @Test
   void pauseAfterAFailureSurvivesARestart() {
     JobFixture fixture = JobFixture.running().workFailed(1, true).restarted(Duration.ofMillis(400));
-    assertThat(fixture.attempts.mayStartAt(new KnownWorker(peer(1)), fixture.now)).isFalse();
+    assertThat(
+            fixture.attempts.mayStartAt(new KnownWorker(peer(1), new Reliability()), fixture.now))
+        .isFalse();
     assertThat(Duration.between(START, fixture.whenDue().now)).isEqualTo(Duration.ofSeconds(1));
-    assertThat(fixture.attempts.mayStartAt(new KnownWorker(peer(1)), fixture.now)).isTrue();
+    assertThat(
+            fixture.attempts.mayStartAt(new KnownWorker(peer(1), new Reliability()), fixture.now))
+        .isTrue();
   }
 
   // Another requester

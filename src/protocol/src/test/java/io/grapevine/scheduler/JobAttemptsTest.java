@@ -209,8 +209,10 @@ class JobAttemptsTest {
     for (int dial = 1; dial <= 4; dial++) {
       fixture.award(1).dialFailed(dial);
       Instant failedAt = fixture.now;
-      assertThat(fixture.attempts.mayStartAt(new KnownWorker(peer(1)), failedAt)).isFalse();
-      assertThat(fixture.attempts.mayStartAt(new KnownWorker(peer(2)), failedAt)).isTrue();
+      assertThat(fixture.attempts.mayStartAt(new KnownWorker(peer(1), new Reliability()), failedAt))
+          .isFalse();
+      assertThat(fixture.attempts.mayStartAt(new KnownWorker(peer(2), new Reliability()), failedAt))
+          .isTrue();
       pauses.add(Duration.between(failedAt, fixture.whenDue().now).toMillis());
     }
     assertThat(pauses).containsExactly(50L, 100L, 200L, 400L);

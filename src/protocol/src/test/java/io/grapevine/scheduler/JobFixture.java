@@ -129,7 +129,7 @@ final class JobFixture {
   /** This worker has a free slot, and gets the job. */
   JobFixture award(int worker) {
     assertThat(wantsSlot()).as("the job wants a slot").isTrue();
-    assertThat(attempts.mayStartAt(new KnownWorker(peer(worker)), now))
+    assertThat(attempts.mayStartAt(new KnownWorker(peer(worker), new Reliability()), now))
         .as("worker %d may try", worker)
         .isTrue();
     KnownWorker known = registry.worker(peer(worker));

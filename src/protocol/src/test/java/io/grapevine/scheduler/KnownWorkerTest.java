@@ -16,7 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class KnownWorkerTest {
-  private final KnownWorker worker = new KnownWorker(peer(1));
+  private final KnownWorker worker = new KnownWorker(peer(1), new Reliability());
 
   @Test
   void laterBidReplacesTheEarlierOne() {
@@ -51,24 +51,6 @@ class KnownWorkerTest {
       worker.ended(TOKEN, slot, heldFor, end);
       assertThat(worker.free(end)).isEqualTo(heldFor.isZero() ? 0 : 1);
     }
-  }
-
-  @Test
-  void restDoublesWithEachFurtherFailure() {
-    worker.failed(false, START);
-    worker.failed(false, START);
-    assertThat(worker.isResting(START)).isFalse();
-    for (int seconds : List.of(1, 2, 4)) {
-      worker.failed(false, START);
-      assertThat(worker.isResting(START.plusSeconds(seconds).minusMillis(1))).isTrue();
-      assertThat(worker.isResting(START.plusSeconds(seconds))).isFalse();
-    }
-  }
-
-  @Test
-  void silentWorkerRestsAfterOneFailure() {
-    worker.failed(true, START);
-    assertThat(worker.isResting(START)).isTrue();
   }
 
   @Test

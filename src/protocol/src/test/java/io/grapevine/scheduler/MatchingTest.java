@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class MatchingTest {
   private static final Instant ALL_ANSWERED = Instant.EPOCH;
 
-  private final WorkerRegistry registry = new WorkerRegistry();
+  private final WorkerRegistry registry = new WorkerRegistry(_ -> new Reliability());
   private final Set<Integer> tried = new LinkedHashSet<>();
   private final Map<Integer, Double> workDone = new LinkedHashMap<>();
   private final Matching matching =
@@ -181,32 +181,44 @@ class MatchingTest {
   }
 
   @Test
-  void workerThatFailedThreeTimesInARowRestsIfThereIsAnother() {
+  void workerThatFailedThreeTimesInARowWaitsForItsTrialIfAnotherDoesWell() {
     worker(1, 1, Duration.ofSeconds(1));
-    worker(2, 1, Duration.ofSeconds(9));
+    worker(2, 2, Duration.ofSeconds(9));
+    award(2);
     fail(1, 2);
     assertThat(choose(99)).contains(1);
     fail(1, 1);
     assertThat(choose(99)).contains(2);
     now = now.plusSeconds(1);
-    assertThat(choose(99)).as("the rest is over").contains(1);
+    assertThat(choose(99)).as("its trial is due").contains(1);
+    registry.worker(peer(1)).reliability().beginTrial(now);
     fail(1, 1);
+    assertThat(choose(99)).contains(2);
     fail(2, 3);
-    assertThat(choose(99)).as("both rest").contains(1);
+    assertThat(choose(99)).as("both keep failing").contains(1);
   }
 
   @Test
-  void successEndsARest() {
+  void successEndsAQuarantine() {
     worker(1, 1, Duration.ofSeconds(1));
-    worker(2, 1, Duration.ofSeconds(9));
+    worker(2, 2, Duration.ofSeconds(9));
+    award(2);
     fail(1, 3);
     registry.worker(peer(1)).succeeded(null);
     assertThat(choose(99)).contains(1);
   }
 
+  @Test
+  void retryWaitsForTheAnswersOfOtherWorkersToAnOpenOffer() {
+    worker(1, 1, Duration.ofMillis(1));
+    tried.add(1);
+    assertThat(choose(1, now)).isEmpty();
+    assertThat(matching.lookAgainAt()).isEqualTo(now.plusMillis(250));
+  }
+
   private void fail(int worker, int times) {
     for (int i = 0; i < times; i++) {
-      registry.worker(peer(worker)).failed(false, now);
+      registry.worker(peer(worker)).failed(job(1), AttemptEnd.WORK_FAILED, "no encoder", now);
     }
   }
 

@@ -90,7 +90,8 @@ class PatienceTest {
     JobFixture job = overdue(options()).during(HOUR);
 
     assertThat(job.wantsSlot()).isTrue();
-    assertThat(job.attempts.mayStartAt(new KnownWorker(peer(1)), job.now)).isFalse();
+    assertThat(job.attempts.mayStartAt(new KnownWorker(peer(1), new Reliability()), job.now))
+        .isFalse();
     assertCarriesOn(job);
   }
 

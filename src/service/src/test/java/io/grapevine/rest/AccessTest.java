@@ -2,7 +2,14 @@ package io.grapevine.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.coordination.KnownPeer;
+import io.grapevine.job.JobId;
+import io.grapevine.job.Quarantine;
+import io.grapevine.job.WorkType;
+import io.grapevine.job.selection.Attributes;
+import io.grapevine.testing.JobSamples;
 import java.net.http.HttpResponse;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -82,6 +89,24 @@ class AccessTest extends RestTest {
         .contains("the right submit", "'reader'");
     assertThat(submit(ECHO, "Authorization", "Bearer " + CLIENT_KEY).statusCode()).isEqualTo(202);
     assertThat(service.requests().getFirst().client()).isEqualTo("client");
+  }
+
+  @Test
+  void errorOfAFailingWorkerIsShownOnlyToClientsThatMayReadItsJob() throws Exception {
+    String job = json(submit(ECHO, bearer(CLIENT_KEY))).path("id").asString();
+    var worker =
+        JobSamples.announcement(
+            JobSamples.peer(1), "", new TreeSet<>(), null, "1", Attributes.NONE);
+    service.know(new KnownPeer(worker, JobSamples.START, false));
+    service.quarantine(
+        new Quarantine(
+            worker.peer(), new WorkType("echo"), JobId.parse(job).orElseThrow(), "secret"));
+
+    assertThat(get("/api/v1/workers", bearer(CLIENT_KEY)).body()).contains(job, "secret");
+    assertThat(get("/api/v1/workers", bearer(OPERATOR)).body()).contains(job, "secret");
+    assertThat(get("/api/v1/workers", bearer(READER)).body())
+        .contains(job)
+        .doesNotContain("secret");
   }
 
   @Test

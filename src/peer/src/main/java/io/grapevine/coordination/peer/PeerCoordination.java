@@ -27,6 +27,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.Quarantine;
 import io.grapevine.job.Version;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
@@ -247,7 +248,12 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
         .queue()
         .waitOf(id)
         .filter(hold -> hold.reason() == StoredQueue.Reason.WORKER)
-        .flatMap(hold -> scheduler.waitReason(hold.lane()))
+        .flatMap(
+            hold ->
+                components.store().room().allowsStarts()
+                    ? scheduler.waitReason(hold.lane())
+                    : Optional.of(
+                        new WaitReason(WaitReason.Cause.DISK_FULL, List.of(), List.of(), 1)))
         .or(() -> store().find(id).flatMap(this::waitReasonFromAfar));
   }
 
@@ -377,6 +383,11 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   @Override
   public List<KnownPeer> workers() {
     return directory.all(clock.instant());
+  }
+
+  @Override
+  public Set<Quarantine> quarantines() {
+    return scheduler.quarantines();
   }
 
   public PeerNames names() {

@@ -20,6 +20,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
+import io.grapevine.job.Quarantine;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.libp2p.peer.PeerId;
@@ -338,8 +339,13 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
     return ask(() -> Optional.of(paused).filter(_ -> scheduler.isPaused(job)));
   }
 
-  private Optional<WaitReason> ask(Supplier<Optional<WaitReason>> question) {
-    CompletableFuture<Optional<WaitReason>> answer = new CompletableFuture<>();
+  /** See {@link Scheduler#quarantines}. Waits for the loop thread. */
+  Set<Quarantine> quarantines() {
+    return ask(() -> Optional.of(scheduler.quarantines())).orElse(Set.of());
+  }
+
+  private <T> Optional<T> ask(Supplier<Optional<T>> question) {
+    CompletableFuture<Optional<T>> answer = new CompletableFuture<>();
     return loop.post(
             EventPriority.COMMANDS,
             () -> {

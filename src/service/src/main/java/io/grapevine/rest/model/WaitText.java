@@ -110,6 +110,14 @@ public final class WaitText {
           "The payload does not fit the schema of any machine that is ready. Others may still take"
               + " it."
               + (reason.refusals().isEmpty() ? "" : " " + details(reason));
+      case OTHER_WORKER ->
+          "Only one machine has failed this job, so its last attempt waits for another: %s."
+              .formatted(
+                  listed(reason.workers().stream().map(it -> names.label(it.id())).toList()));
+      case QUARANTINE ->
+          "The machines that are ready keep failing `%s`, so it waits for one that does it well."
+              .formatted(job.type());
+      case DISK_FULL -> "The disk of this peer is full. Free some space, or delete finished jobs.";
       case SLOT -> "It waits for a free slot.";
       case RETRY -> "The work failed, or could not begin. It is tried again after a pause.";
       case THROTTLED ->

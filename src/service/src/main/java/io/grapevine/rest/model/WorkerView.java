@@ -3,6 +3,7 @@ package io.grapevine.rest.model;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.job.Quarantine;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.job.selection.Load;
@@ -19,6 +20,7 @@ public record WorkerView(
     @Nullable String name,
     List<String> workTypes,
     Map<String, String> obstacles,
+    List<Failing> failing,
     Map<String, String> attributes,
     @Nullable Load load,
     Instant lastSeen,
@@ -34,7 +36,19 @@ public record WorkerView(
     }
   }
 
-  public static WorkerView of(KnownPeer known, NetworkSnapshot network, PeerNames names) {
+  /** A type of which the worker gets only trial jobs. */
+  public record Failing(String type, String lastJob, @Nullable String lastError) {
+    /** The error may quote a payload, so only a client that may read its job sees it. */
+    public static Failing of(Quarantine quarantine, boolean mayReadJob) {
+      return new Failing(
+          quarantine.type().name(),
+          quarantine.lastJob().toString(),
+          mayReadJob ? quarantine.lastError() : null);
+    }
+  }
+
+  public static WorkerView of(
+      KnownPeer known, NetworkSnapshot network, PeerNames names, List<Failing> failing) {
     Announcement said = known.announcement();
     Map<String, String> obstacles = new TreeMap<>();
     said.obstacles().forEach((type, reason) -> obstacles.put(type.name(), reason));
@@ -44,6 +58,7 @@ public record WorkerView(
         Views.name(names, said.peer()),
         said.workTypes().stream().map(WorkType::name).toList(),
         obstacles,
+        failing,
         said.attributes().values(),
         said.load(),
         known.lastSeen(),

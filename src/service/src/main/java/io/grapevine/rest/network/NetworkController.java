@@ -1,11 +1,15 @@
 package io.grapevine.rest.network;
 
+import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.KnownWorkTypes;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.monitoring.Finding;
+import io.grapevine.job.JobId;
+import io.grapevine.job.Quarantine;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.Parameters;
@@ -18,6 +22,7 @@ import io.grapevine.rest.model.WorkerView;
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.MediaType;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -30,13 +35,19 @@ import org.springframework.web.bind.annotation.RestController;
 @RequestMapping(path = "/api/v1", produces = MediaType.APPLICATION_JSON_VALUE)
 final class NetworkController {
   private final CoordinationService service;
+  private final JobReader store;
   private final PeerNames names;
   private final KnownWorkTypes types;
   private final Finding.Doctor doctor;
 
   NetworkController(
-      CoordinationService service, PeerNames names, KnownWorkTypes types, Finding.Doctor doctor) {
+      CoordinationService service,
+      JobReader store,
+      PeerNames names,
+      KnownWorkTypes types,
+      Finding.Doctor doctor) {
     this.service = service;
+    this.store = store;
     this.names = names;
     this.types = types;
     this.doctor = doctor;
@@ -54,7 +65,8 @@ final class NetworkController {
       @RequestParam @Nullable WorkType type,
       @RequestParam(defaultValue = Parameters.LIMIT_DEFAULT) @Min(1) @Max(Parameters.MAX_LIMIT)
           int limit,
-      @RequestParam @Nullable PeerId cursor) {
+      @RequestParam @Nullable PeerId cursor,
+      Caller caller) {
     List<KnownPeer> found =
         service.workers().stream()
             .filter(peer -> cursor == null || cursor.compareTo(peer.announcement().peer()) < 0)
@@ -63,9 +75,24 @@ final class NetworkController {
             .toList();
     List<KnownPeer> shown = found.subList(0, Math.min(limit, found.size()));
     NetworkSnapshot network = service.network();
+    Set<Quarantine> quarantines = service.quarantines();
     return new PageView<>(
-        shown.stream().map(peer -> WorkerView.of(peer, network, names)).toList(),
+        shown.stream()
+            .map(peer -> WorkerView.of(peer, network, names, failing(peer, quarantines, caller)))
+            .toList(),
         found.size() > limit ? shown.getLast().announcement().peer().toString() : null);
+  }
+
+  private List<WorkerView.Failing> failing(KnownPeer peer, Set<Quarantine> all, Caller caller) {
+    return all.stream()
+        .filter(it -> it.worker().equals(peer.announcement().peer()))
+        .map(it -> WorkerView.Failing.of(it, mayRead(caller, it.lastJob())))
+        .toList();
+  }
+
+  private boolean mayRead(Caller caller, JobId job) {
+    return caller.isAdministrator()
+        || store.find(job).filter(it -> caller.mayUse(it.spec())).isPresent();
   }
 
   @GetMapping("/work-types")

@@ -67,6 +67,22 @@ class WaitTextTest {
         .startsWith("A machine is free, but a faster one is worth the wait: gpu-box is busy");
   }
 
+  @Test
+  void lastAttemptNamesTheMachineThatItWaitsFor() {
+    assertThat(busy(Cause.OTHER_WORKER, 1, GPU_BOX))
+        .endsWith("its last attempt waits for another: gpu-box.");
+  }
+
+  @Test
+  void quarantineNamesTheType() {
+    assertThat(busy(Cause.QUARANTINE, 1)).contains("keep failing `echo`");
+  }
+
+  @Test
+  void fullDiskComesWithAdvice() {
+    assertThat(busy(Cause.DISK_FULL, 1)).contains("is full", "Free some space");
+  }
+
   private static WaitReason refused(Cause cause, RefusalReason reason) {
     return new WaitReason(cause, List.of(), List.of(new Refusal(1, peer(1), reason, "why")), 1);
   }

@@ -7,6 +7,7 @@ import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
+import io.grapevine.job.Quarantine;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.OutcomeEnvelope;
@@ -52,11 +53,26 @@ class NetworkResourcesTest extends RestTest {
     assertThat(items).hasSize(2);
     assertThat(items.path(0).toString())
         .isEqualTo(
-            ("{\"peerId\":\"%s\",\"name\":\"gpu-box\",\"workTypes\":[\"echo\",\"http\"],\"obstacles\":{},\"attributes\":{\"cpus\":\"8\"},\"load\":{\"running\":1,"
+            ("{\"peerId\":\"%s\",\"name\":\"gpu-box\",\"workTypes\":[\"echo\",\"http\"],\"obstacles\":{},\"failing\":[],\"attributes\":{\"cpus\":\"8\"},\"load\":{\"running\":1,"
                  + "\"reserved\":0,\"slots\":4,\"cpu\":0.5,\"memory\":0.25},"
                  + "\"lastSeen\":\"2026-03-01T12:00:00Z\",\"version\":\"1.0\",\"capabilities\":[],\"self\":true,\"reach\":null}")
                 .formatted(Peers.numbered(1)));
     assertThat(items.path(1).path("load").isNull()).isTrue();
+  }
+
+  @Test
+  void workerInQuarantineNamesTheTypeAndItsLastError() throws Exception {
+    service.know(peer(1, true, "echo"));
+    service.know(peer(2, false, "echo"));
+    Job job = service.given("echo", "1", Map.of());
+    service.quarantine(new Quarantine(Peers.numbered(2), job.spec().type(), job.id(), "no codec"));
+
+    assertThat(json(get("/api/v1/workers")).findValues("failing"))
+        .map(JsonNode::toString)
+        .containsExactly(
+            "[]",
+            "[{\"type\":\"echo\",\"lastJob\":\"%s\",\"lastError\":\"no codec\"}]"
+                .formatted(job.id()));
   }
 
   @Test

@@ -1,0 +1,209 @@
+package io.grapevine.simulation;
+
+import static io.grapevine.simulation.SimulatedPeer.Defect.NO_DECODER;
+import static io.grapevine.simulation.SimulatedPeer.Defect.NO_ENCODER;
+import static io.grapevine.testing.JobSamples.ECHO;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.JobStatus;
+import io.grapevine.job.WorkType;
+import io.grapevine.scheduler.SchedulerConfig;
+import io.grapevine.scheduler.queue.JobQueueLimits;
+import io.grapevine.simulation.SimulatedPeer.Defect;
+import io.grapevine.simulation.SimulatedPeer.Detection;
+import io.grapevine.testing.JobSamples;
+import io.grapevine.testing.Randomised;
+import io.grapevine.testing.Settings;
+import java.time.Duration;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Worlds whose only fault is a worker that fails every job at once. A healthy worker needs a second
+ * for a job on average, and a slow one twenty.
+ */
+@Tag("slow")
+class BrokenWorkerSimulationTest {
+  private static final int WORLDS = Integer.getInteger("grapevine.simulation.worlds", 100);
+
+  @Test
+  void oneBrokenWorkerFailsNoJobThatMayBeRetriedAndFewOthers() {
+    Randomised.runs(WORLDS / 10).check(BrokenWorkerSimulationTest::runAnyWorld);
+  }
+
+  private static void runAnyWorld(RandomGenerator random) {
+    // With little memory, jobs wait for their last attempt in the store.
+    JobQueueLimits small = new JobQueueLimits(4, 1_000, 4, 500);
+    Cluster cluster = new Cluster(random, random.nextInt(3) == 0 ? small : Settings.queue());
+    cluster.network.hasShortJobs = random.nextInt(3) == 0;
+    Behaviour speed = random.nextInt(5) == 0 ? Behaviour.SLOW : Behaviour.HONEST;
+    SimulatedPeer healthy = cluster.healthy(speed, 1 + random.nextInt(4));
+    SimulatedPeer broken =
+        cluster.broken(random.nextInt(3) == 0 ? NO_DECODER : NO_ENCODER, 1 + random.nextInt(4));
+    if (random.nextBoolean()) {
+      Duration pause = cluster.world.upTo(40_000);
+      cluster.world.after(
+          cluster.world.upTo(3_000), () -> healthy.disableWorker(pause, Detection.AT_OFFER));
+    }
+    int maxAttempts = 1 + random.nextInt(4);
+
+    int seconds = cluster.run(1 + random.nextInt(50), maxAttempts);
+
+    assertThat(cluster.attemptsAt(broken)).isLessThanOrEqualTo(mostAttempts(broken, seconds));
+    boolean isRetried = broken.defect == NO_ENCODER && maxAttempts > 1;
+    assertThat(cluster.failed()).isEqualTo(isRetried ? 0 : cluster.attemptsAt(broken));
+  }
+
+  /** Until its third failure a worker fills its slots, and then it gets only trials. */
+  private static int mostAttempts(SimulatedPeer broken, int seconds) {
+    return 2 + broken.slots() + (int) (Math.log(seconds + 1) / Math.log(2)) + seconds / 300;
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "HONEST, 0, 1, 3",
+    "HONEST, 20, 1, 3",
+    "HONEST, 20, 1, 2",
+    "SLOW, 0, 1, 3",
+    "HONEST, 0, 2, 3",
+    "HONEST, 20, 2, 3",
+    "SLOW, 0, 2, 3"
+  })
+  void backlogSucceedsAtAHealthyWorkerThatIsBusyOrPaused(
+      Behaviour speed, int pauseSeconds, int brokenWorkers, int maxAttempts) {
+    simulate(
+        cluster -> {
+          cluster
+              .healthy(speed, 2)
+              .disableWorker(Duration.ofSeconds(pauseSeconds), Detection.AT_OFFER);
+          for (int count = 0; count < brokenWorkers; count++) {
+            cluster.broken(NO_ENCODER, 2);
+          }
+          cluster.run(100, maxAttempts);
+          assertThat(cluster.failed()).isZero();
+        });
+  }
+
+  @ParameterizedTest
+  @CsvSource({"NO_DECODER, 3", "NO_ENCODER, 1"})
+  void backlogThatIsNotRetriedLosesOnlyAFewJobs(Defect defect, int maxAttempts) {
+    simulate(
+        cluster -> {
+          cluster.healthy(Behaviour.HONEST, 2);
+          cluster.broken(defect, 2);
+          cluster.run(200, maxAttempts);
+          assertThat(cluster.failed()).isBetween(3L, 11L);
+        });
+  }
+
+  /** The limit allows a tenth of a second for each attempt, and the backoffs of one job. */
+  @ParameterizedTest
+  @CsvSource({"NO_DECODER, 1, 10", "NO_ENCODER, 1, 35", "NO_DECODER, 3, 10", "NO_ENCODER, 3, 35"})
+  void backlogThatFailsAtItsOnlyWorkerOrEverywhereIsNotSlowedDown(
+      Defect defect, int workers, int limitSeconds) {
+    simulate(
+        cluster -> {
+          for (int slots = 1; slots <= workers; slots++) {
+            cluster.broken(defect, slots);
+          }
+          assertThat(cluster.run(100, 3)).isLessThanOrEqualTo(limitSeconds);
+          assertThat(cluster.failed()).isEqualTo(100);
+        });
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void repairedWorkerGetsItsShareAgain(Defect defect) {
+    simulate(
+        cluster -> {
+          cluster.healthy(Behaviour.HONEST, 1);
+          SimulatedPeer broken = cluster.broken(defect, 2);
+          cluster.world.after(Duration.ofSeconds(10), () -> broken.defect = null);
+          cluster.run(100, 3);
+          assertThat(cluster.attemptsAt(broken)).isGreaterThan(30);
+        });
+  }
+
+  private static void simulate(Consumer<Cluster> scenario) {
+    Randomised.runs(1 + WORLDS / 1_000)
+        .check(random -> scenario.accept(new Cluster(random, Settings.queue())));
+  }
+
+  /** One requester and its workers. */
+  private static final class Cluster {
+    final World world;
+    final Network network;
+    private final Safety safety = new Safety();
+    private final JobQueueLimits queue;
+    private final SimulatedPeer requester;
+
+    Cluster(RandomGenerator random, JobQueueLimits queue) {
+      this.queue = queue;
+      world = new World(random, FaultRates.calm(), Transcript.none());
+      network = new Network(world);
+      requester = add(Behaviour.HONEST, new WorkType("other"), 1);
+    }
+
+    /** Adds the first worker. It does one job, so that the requester knows it. */
+    SimulatedPeer healthy(Behaviour speed, int slots) {
+      SimulatedPeer peer = add(speed, ECHO, slots);
+      run(1, 1);
+      return peer;
+    }
+
+    SimulatedPeer broken(Defect defect, int slots) {
+      SimulatedPeer peer = add(Behaviour.HONEST, ECHO, slots);
+      peer.defect = defect;
+      return peer;
+    }
+
+    private SimulatedPeer add(Behaviour behaviour, WorkType type, int slots) {
+      int number = network.peers().size() + 1;
+      var store = new SimulatedStore(world, safety);
+      var worker = Settings.worker(Map.of(type, slots)).config();
+      SchedulerConfig config = Settings.scheduler(JobSamples.peer(number), queue);
+      var peer =
+          new SimulatedPeer(number, behaviour, worker, config, store, world, network, safety);
+      store.share(peer);
+      network.add(peer);
+      return peer;
+    }
+
+    /** Submits jobs with good input, and returns the seconds until all have ended. */
+    int run(int jobs, int maxAttempts) {
+      var options =
+          JobOptions.builder().timeout(Duration.ofDays(1)).maxAttempts(maxAttempts).build();
+      Stream.generate(world::nextJob)
+          .filter(id -> !Simulation.isPoison(id))
+          .limit(jobs)
+          .map(id -> new JobSpec(id, ECHO, JobSamples.content("clip"), options, null, "ada"))
+          .forEach(requester.requester()::submit);
+      int seconds = 0;
+      while (safety.jobs().values().stream().anyMatch(job -> job.outcome == null)) {
+        assertThat(++seconds).as("seconds until all jobs have ended").isLessThan(3_600);
+        world.runFor(Duration.ofSeconds(1));
+      }
+      return seconds;
+    }
+
+    long failed() {
+      return (long) safety.jobs().size() - safety.outcomes().getOrDefault(JobStatus.SUCCEEDED, 0);
+    }
+
+    long attemptsAt(SimulatedPeer worker) {
+      return safety.jobs().values().stream()
+          .flatMap(watched -> watched.job.attempts().stream())
+          .filter(attempt -> attempt.worker().equals(worker.id()) && attempt.mayHaveStarted())
+          .count();
+    }
+  }
+}

@@ -1,0 +1,176 @@
+package io.grapevine.scheduler;
+
+import static io.grapevine.scheduler.SchedulerFixture.SECOND;
+import static io.grapevine.testing.JobSamples.ECHO;
+import static io.grapevine.testing.JobSamples.job;
+import static io.grapevine.testing.JobSamples.peer;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.JobStatus;
+import io.grapevine.job.Outcome;
+import io.grapevine.job.Quarantine;
+import io.grapevine.job.WaitReason;
+import io.grapevine.job.WaitReason.AwaitedWorker;
+import io.grapevine.job.WaitReason.Cause;
+import io.grapevine.scheduler.SchedulerFixture.Machine;
+import io.grapevine.testing.JobSamples;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The last attempt of a job that one worker has failed, and the quarantine of such a worker. */
+class FailingWorkerTest {
+  private static final Failure BROKEN =
+      Failure.transientFailure(FailureCode.WORK_FAILED, "no encoder");
+  private static final Failure REJECTED =
+      Failure.permanent(FailureCode.INPUT_REJECTED, "not a video");
+  private static final Duration LONG = Duration.ofMinutes(3);
+
+  private final SchedulerFixture fixture = new SchedulerFixture();
+
+  @Test
+  void lastAttemptWaitsForABusyWorkerAndSaysSo() {
+    healthyWorkerWithJob(LONG);
+    fixture.worker(2, 1, SECOND).failing(BROKEN);
+    submit(2, 2);
+    fixture.run(Duration.ofMinutes(2));
+
+    assertThat(reason(2).cause()).isEqualTo(Cause.OTHER_WORKER);
+    assertThat(reason(2).workers()).extracting(AwaitedWorker::id).containsExactly(peer(1));
+    fixture.run(LONG);
+    assertThat(fixture.awards).containsExactly("1 at 1", "2 at 2", "2 at 2", "2 at 1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void lastAttemptWaitsAMinuteForAWorkerThatHasLeft(boolean returns) {
+    fixture.lose(healthyWorkerWithJob(SECOND));
+    fixture.worker(2, 1, SECOND).failing(BROKEN);
+    submit(2, 2);
+    fixture.run(Duration.ofSeconds(55));
+    assertThat(reason(2).cause()).isEqualTo(Cause.OTHER_WORKER);
+
+    if (returns) {
+      fixture.worker(1, 1, SECOND);
+    }
+    fixture.run(Duration.ofSeconds(10));
+
+    assertThat(fixture.outcome(2).map(Outcome::status))
+        .contains(returns ? JobStatus.SUCCEEDED : JobStatus.FAILED);
+  }
+
+  @Test
+  void lastAttemptWaitsForAWorkerThatHasLeftAfterAnIdleHour() {
+    Machine healthy = healthyWorkerWithJob(SECOND);
+    fixture.run(Duration.ofHours(1));
+    fixture.lose(healthy);
+    fixture.worker(2, 1, SECOND).failing(BROKEN);
+    submit(2, 2);
+    fixture.run(Duration.ofSeconds(55));
+
+    assertThat(reason(2).cause()).isEqualTo(Cause.OTHER_WORKER);
+  }
+
+  @Test
+  void lastAttemptThatWaitsHoldsUpNoOtherJob() {
+    healthyWorkerWithJob(LONG);
+    Machine other = fixture.worker(2, 1, SECOND).failing(BROKEN);
+    submit(2, 2);
+    fixture.run(Duration.ofSeconds(20));
+
+    other.failing(null);
+    submit(3, 3);
+    fixture.run(Duration.ofSeconds(3));
+
+    assertThat(fixture.awards).containsExactly("1 at 1", "2 at 2", "2 at 2", "3 at 2");
+  }
+
+  @Test
+  void lastAttemptDoesNotWaitForAWorkerThatDoesNotAcceptTheJob() {
+    fixture.worker(1, 1, SECOND).accepting(1);
+    fixture.worker(2, 1, SECOND).failing(BROKEN);
+    submit(1, 1);
+    fixture.run(Duration.ofSeconds(10));
+
+    assertThat(fixture.awards).containsExactly("1 at 2", "1 at 2", "1 at 2");
+  }
+
+  @Test
+  void lastAttemptDoesNotWaitForAWorkerThatDoesMuchWorse() {
+    Machine worse = fixture.worker(1, 1, SECOND).failing(REJECTED);
+    submit(1, 10);
+    fixture.run(SECOND);
+    fixture.lose(worse);
+    fixture.worker(2, 1, SECOND).failing(BROKEN);
+    submit(11, 11);
+    fixture.run(Duration.ofSeconds(10));
+
+    assertThat(fixture.awards).endsWith("11 at 2", "11 at 2", "11 at 2");
+  }
+
+  @Test
+  void rejectingWorkerGetsRareTrialsAndIsListedUntilOneSucceeds() {
+    healthyWorkerWithJob(LONG);
+    Machine rejecting = fixture.worker(2, 1, SECOND).failing(REJECTED);
+    submit(2, 50);
+    fixture.run(Duration.ofSeconds(90));
+
+    assertThat(fixture.awardsByWorker()).as("three jobs and six trials").containsEntry(2, 9L);
+    assertThat(fixture.scheduler.quarantines())
+        .containsExactly(new Quarantine(peer(2), ECHO, job(10), "not a video"));
+    assertThat(reason(50).cause()).isEqualTo(Cause.BUSY);
+
+    rejecting.failing(null);
+    fixture.run(Duration.ofMinutes(1));
+    assertThat(fixture.scheduler.quarantines()).isEmpty();
+  }
+
+  @Test
+  void lastAttemptIsNoTrialForEitherOfTwoBrokenWorkers() {
+    healthyWorkerWithJob(LONG);
+    fixture.worker(2, 1, SECOND).failing(BROKEN);
+    fixture.worker(3, 1, SECOND).failing(BROKEN);
+    submit(2, 9);
+    fixture.run(LONG.multipliedBy(10));
+
+    assertThat(fixture.succeeded()).isEqualTo(9);
+  }
+
+  @Test
+  void quarantineEndsAMinuteAfterTheHealthyWorkerHasLeft() {
+    fixture.lose(healthyWorkerWithJob(SECOND));
+    fixture.worker(2, 1, SECOND).failing(REJECTED);
+    submit(2, 50);
+    fixture.run(Duration.ofSeconds(55));
+    assertThat(reason(50).cause()).isEqualTo(Cause.QUARANTINE);
+
+    fixture.run(Duration.ofSeconds(10));
+
+    assertThat(fixture.outcome(50)).isPresent();
+    assertThat(fixture.scheduler.quarantines()).isEmpty();
+  }
+
+  /** Adds worker 1, gives it job 1, and lets two seconds pass. */
+  private Machine healthyWorkerWithJob(Duration runTime) {
+    Machine healthy = fixture.worker(1, 1, runTime);
+    submit(1, 1);
+    fixture.run(Duration.ofSeconds(2));
+    return healthy;
+  }
+
+  private void submit(int first, int last) {
+    var options = JobSamples.OPTIONS.toBuilder().timeout(Duration.ofHours(1)).maxAttempts(3);
+    for (int number = first; number <= last; number++) {
+      fixture.submit(
+          new JobSpec(job(number), ECHO, JobSamples.content("clip"), options.build(), null, "ada"));
+    }
+  }
+
+  private WaitReason reason(int job) {
+    return fixture.waitReason(job).orElseThrow();
+  }
+}
