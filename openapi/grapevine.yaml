@@ -27,6 +27,8 @@ tags:
     description: Submit a job at each tick of a cron expression.
   - name: batches
     description: Submit thousands of items at once and stream their results.
+  - name: files
+    description: Fetch the files of a job, and upload a file once for many jobs.
   - name: access
     description: Keys and rights.
   - name: network
@@ -642,11 +644,22 @@ paths:
     post:
       operationId: submitRawJob
       tags: [jobs]
-      summary: Submit a job with a raw payload
+      summary: Submit a job with a raw payload, a file or a form
       description: >-
-        The body is the payload, such as a PDF, and may be empty. It keeps its media type and is never parsed as a form.
+        The body is the payload, such as a PDF, and may be empty. It keeps its media type.
         Only application/x-ndjson is relabelled, as application/jsonl. A body that is declared as JSON must be valid, and
         a work type with a schema, requirements or secrets in its payload takes only JSON.
+
+
+        With a file name in the header Content-Disposition, the payload is one file of that name, whatever its media type.
+        Otherwise multipart/form-data becomes JSON with up to 100 000 files. A plain form, as curl sends it, becomes an
+        object of its texts and files, in which a repeated name is an array. A flat form begins with the part $, which
+        has the JSON with null in the place of each file. Each further part is a file, and is named after its place, such
+        as pages/0, with each step percent-encoded.
+
+
+        An empty part with a SHA-256 in its header Grapevine-Digest stands for a file that this client has uploaded, or
+        that one of its jobs has.
       security: [{key: [submit]}]
       parameters:
         - name: type
@@ -725,6 +738,7 @@ paths:
         "409": {$ref: "#/components/responses/IdempotencyConflict"}
         "413": {$ref: "#/components/responses/ContentTooLarge"}
         "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "422": {$ref: "#/components/responses/UnknownFile"}
         "429": {$ref: "#/components/responses/QuotaExceeded"}
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
@@ -802,7 +816,8 @@ paths:
       summary: Fetch the payload
       description: >-
         The bytes as they were submitted, but with `***` for secrets such as the `headers` of a scrape. With payloadFrom, it is
-        empty and of the type application/vnd.grapevine.pending until that job has succeeded.
+        empty and of the type application/vnd.grapevine.pending until that job has succeeded. JSON with files is shown with a
+        link for each file.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -811,18 +826,24 @@ paths:
           description: The payload.
           headers:
             ETag:
-              description: SHA-256 of the bytes.
+              description: SHA-256 of the bytes; absent for JSON with files.
+              schema: {type: string}
+            Content-Disposition:
+              description: Has the name of a value that is one file.
               schema: {type: string}
           content:
             "*/*":
               schema: {type: string, format: binary}
             application/json:
               schema: {}
+            application/vnd.grapevine.files+json:
+              schema: {$ref: "#/components/schemas/ValueWithFiles"}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/JobNotFound"}
         "406": {$ref: "#/components/responses/NotAcceptable"}
+        "410": {$ref: "#/components/responses/FileGone"}
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
@@ -831,7 +852,7 @@ paths:
       operationId: getJobResult
       tags: [jobs]
       summary: Fetch the result
-      description: The bytes as the worker delivered them, with its media type.
+      description: The bytes as the worker delivered them, with its media type. JSON with files is shown with a link for each file.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -844,19 +865,112 @@ paths:
               description: "With Prefer: wait, the longest wait; absent if the peer has not granted one."
               schema: {type: string}
             ETag:
-              description: SHA-256 of the bytes.
+              description: SHA-256 of the bytes; absent for JSON with files.
+              schema: {type: string}
+            Content-Disposition:
+              description: Has the name of a value that is one file.
               schema: {type: string}
           content:
             "*/*":
               schema: {type: string, format: binary}
             application/json:
               schema: {}
+            application/vnd.grapevine.files+json:
+              schema: {$ref: "#/components/schemas/ValueWithFiles"}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/JobNotFound"}
         "406": {$ref: "#/components/responses/NotAcceptable"}
         "409": {$ref: "#/components/responses/NoResult"}
+        "410": {$ref: "#/components/responses/FileGone"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/jobs/{id}/files/{digest}:
+    get:
+      operationId: getJobFile
+      tags: [files]
+      summary: Fetch a file of the payload or result
+      description: The answer is 410 for every file that the job does not have, whether or not it once had it.
+      security: [{key: [read]}]
+      parameters:
+        - $ref: "#/components/parameters/Id"
+        - $ref: "#/components/parameters/FileDigest"
+        - name: name
+          in: query
+          description: The file name for the header Content-Disposition of the answer.
+          schema: {type: string}
+      responses:
+        "200":
+          description: The file, with its media type.
+          headers:
+            ETag:
+              description: SHA-256 of the bytes.
+              schema: {type: string}
+          content:
+            "*/*":
+              schema: {type: string, format: binary}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/JobNotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "410": {$ref: "#/components/responses/FileGone"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/files/missing:
+    post:
+      operationId: findMissingFiles
+      tags: [files]
+      summary: Ask which files have to be uploaded
+      description: >-
+        A client can refer only to files that it has uploaded, or that its jobs have. So a file that only other clients
+        have is missing too.
+      security: [{key: [submit]}]
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/Digests"}
+        required: true
+      responses:
+        "200":
+          description: Those of the digests that this client cannot refer to.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Digests"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "413": {$ref: "#/components/responses/ContentTooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/files/{digest}:
+    put:
+      operationId: uploadFile
+      tags: [files]
+      summary: Upload a file
+      description: >-
+        The forms of this client can then refer to it. The upload counts in the client's quota, and lasts for an hour, or
+        until a job has the file. The answer is 400 if the body has another digest.
+      security: [{key: [submit]}]
+      parameters:
+        - $ref: "#/components/parameters/FileDigest"
+      requestBody:
+        content:
+          application/octet-stream:
+            schema: {type: string, format: binary}
+      responses:
+        "204":
+          description: The file is stored.
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/QuotaExceeded"}
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
@@ -1037,6 +1151,9 @@ paths:
         is one JSON document with the members type, common and items. If an item is wrong, nothing is submitted. Each item
         becomes a child of the batch. As application/vnd.grapevine.children, the items may be files of any size: each is a line
         such as {"mediaType":"image/png","size":512} that is followed by so many bytes, or a line {"payload":…}.
+        Items with named or shared files are sent as multipart/form-data. Its first part, $, is such a list with that media
+        type, and the further parts 0, 1, … are the files, as for submitRawJob. A line names them by their places, as in
+        {"payload":{"video":null},"files":{"/video":0}}.
       security: [{key: [submit]}]
       parameters:
         - name: type
@@ -1112,6 +1229,7 @@ paths:
         "409": {$ref: "#/components/responses/IdempotencyConflict"}
         "413": {$ref: "#/components/responses/ContentTooLarge"}
         "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "422": {$ref: "#/components/responses/UnknownFile"}
         "429": {$ref: "#/components/responses/QuotaExceeded"}
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
@@ -1175,6 +1293,8 @@ paths:
       description: >-
         One line for each item that is over, in the order in which the items ended: {"item":7,"result":…},
         {"item":7,"mediaType":"…","base64":"…"} if the result is not JSON, or {"item":7,"failure":{…}}. Items are counted from 1.
+        A result that is one file also has its name. The line is {"item":7,"job":"…"} if the result is JSON with files, is
+        gone, or is not JSON and has more than 128 KiB; fetch the result of that job then.
         The id may also be that of any other job with children.
       security: [{key: [read]}]
       parameters:
@@ -1879,6 +1999,13 @@ components:
       in: query
       description: "A peer that may get the work; may be repeated. Default: any peer."
       schema: {type: array, items: {$ref: "#/components/schemas/PeerId"}, maxItems: 64}
+    FileDigest:
+      name: digest
+      in: path
+      required: true
+      description: The SHA-256 of the file.
+      example: 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08
+      schema: {$ref: "#/components/schemas/Digest"}
     Id:
       name: id
       in: path
@@ -2161,6 +2288,16 @@ components:
             title: Members cannot be changed here
             status: 409
             detail: Only an administrator can invite. Run the command on laptop.
+    FileGone:
+      description: "File is gone: `file-gone`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example:
+            type: /problems/file-gone
+            title: File is gone
+            status: 410
+            detail: The job does not have this file any more. Submit the job again.
     ContentTooLarge:
       description: "Content too large: `content-too-large`."
       content:
@@ -2181,6 +2318,16 @@ components:
             title: Unsupported media type
             status: 415
             detail: This call does not accept the media type of the body.
+    UnknownFile:
+      description: "Unknown file: `unknown-file`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example:
+            type: /problems/unknown-file
+            title: Unknown file
+            status: 422
+            detail: This client has no such file here. Send its bytes.
     QuotaExceeded:
       description: "Quota exceeded: `quota-exceeded`."
       content:
@@ -3553,7 +3700,7 @@ components:
         resultDigest:
           type: [string, "null"]
           description: >-
-            HMAC-SHA256 of the result, in hexadecimal, with a key that only the requester and the worker have.
+            HMAC-SHA256 of the result's digest, in hexadecimal, with a key that only the requester and the worker have.
         usage:
           anyOf: [{$ref: "#/components/schemas/Usage"}, {type: "null"}]
           description: What it cost the worker, as the worker states.
@@ -3724,14 +3871,56 @@ components:
         size:
           type: integer
           format: int64
-          description: Size in bytes.
+          description: Size in bytes, including all files.
         digest:
           type: [string, "null"]
-          description: SHA-256 of the bytes, in hexadecimal. Null in lists.
+          description: SHA-256 of the bytes, in hexadecimal. For JSON with files, it covers the JSON and their list. Null in lists.
           example: 44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a
         json:
-          description: The result itself if it is JSON of at most 64 KiB, as the worker wrote it. Null in lists.
+          description: >-
+            The result itself if it is JSON of at most 64 KiB, as the worker wrote it, with null in the place of each file.
+            Null in lists, and for a result that is one file.
+        files:
+          type: array
+          description: Its first 100 files. Absent in lists, and if it has none.
+          items: {$ref: "#/components/schemas/JobFile"}
+        gone: {type: boolean, description: True if its body or one of these files has been deleted. Otherwise absent.}
       required: [digest, json, mediaType, size]
+
+    ValueWithFiles:
+      type: object
+      description: A payload or result that is JSON with files.
+      properties:
+        json:
+          description: The value, with null in the place of each file.
+        files: {type: array, items: {$ref: "#/components/schemas/JobFile"}}
+      required: [files, json]
+
+    JobFile:
+      type: object
+      description: A file of a payload or result.
+      properties:
+        place: {type: string, description: The JSON pointer of its null; empty if it is the whole value., example: /pages/0}
+        name: {type: string, description: "Its base name, of at most 200 bytes.", example: cover.png}
+        mediaType: {type: string, example: image/png}
+        size: {type: integer, format: int64, description: Size in bytes.}
+        digest: {$ref: "#/components/schemas/Digest"}
+        url: {type: string, description: "The path of getJobFile for this file. In a forwarded answer, it has the prefix of the job's requester."}
+        gone: {type: boolean, description: True if it has been deleted. Otherwise absent.}
+      required: [digest, mediaType, name, place, size, url]
+
+    Digest:
+      type: string
+      description: A SHA-256 in lower-case hexadecimal.
+      pattern: ^[0-9a-f]{64}$
+
+    Digests:
+      type: object
+      additionalProperties: false
+      description: Files, named by their digests.
+      properties:
+        digests: {type: array, maxItems: 1000, items: {$ref: "#/components/schemas/Digest"}}
+      required: [digests]
 
     LoginLink:
       type: object

@@ -59,6 +59,7 @@ nav:
           - guides/retries.md
           - guides/ordering.md
           - guides/queues.md
+          - guides/files.md
           - guides/splitting.md
           - guides/batches.md
           - guides/callbacks.md
@@ -117,6 +118,7 @@ nav:
       - develop/path-of-a-job.md
       - develop/extending.md
       - develop/children.md
+      - develop/files.md
       - develop/tests.md
       - develop/simulations.md
       - develop/benchmarks.md

@@ -5,7 +5,8 @@ from typing import Any
 
 import pytest
 
-from grapevine import Client, _running, _tasks, testing
+import peer_tasks
+from grapevine import Client, Task, _running, _tasks, testing
 from support import ON_LOOPBACK, TESTS, Gate, Program, grapevine
 
 
@@ -50,3 +51,13 @@ def client(peer: Program, monkeypatch: pytest.MonkeyPatch) -> Iterator[Client]:
     monkeypatch.setenv("GRAPEVINE_KEY", (peer.folder / "data/access.key").read_text())
     with Client() as client:
         yield client
+
+
+@pytest.fixture(params=["client", "inline"])
+def either(request: pytest.FixtureRequest) -> Client:
+    """Runs a test with a real peer and with `inline()`, which must behave alike."""
+    peer = request.getfixturevalue(request.param)
+    if isinstance(peer, Client):
+        return peer
+    _tasks.declared.update({it.name: it for it in vars(peer_tasks).values() if isinstance(it, Task)})
+    return Client()

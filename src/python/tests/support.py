@@ -16,7 +16,7 @@ from typing import Any
 import httpx
 
 from grapevine import Client
-from grapevine._client import complete
+from grapevine._transport import complete
 
 TESTS = Path(__file__).parent
 PATIENCE = 180  # seconds for anything
@@ -177,6 +177,10 @@ class Supervisor(Program):
             self.await_end()
         finally:
             self.process.kill()
+
+
+def connections_of(client: Client) -> httpx.Client:
+    return client._calls._io._pool(None, httpx.Client, httpx.HTTPTransport)
 
 
 def api(client: Client, method: str, path: str, **request: Any) -> httpx.Response:

@@ -6,23 +6,14 @@ from typing import Any
 import pytest
 from typing_extensions import assert_type
 
-import peer_tasks
-from grapevine import Child, Client, JobFailed, Task, _async_client, _tasks, fan_out, task
+from grapevine import Child, Client, JobFailed, _async_client, fan_out, task
 from peer_tasks import bind, invert, invert_all, mirror, scan, spread
 from support import PATIENCE, api
 
 
-@pytest.fixture(params=["client", "inline"])
-def either(request: pytest.FixtureRequest) -> Client:
-    """Runs a test with a real peer and with `inline()`, which must behave alike."""
-    peer = request.getfixturevalue(request.param)
-    if isinstance(peer, Client):
-        return peer
-    _tasks.declared.update({it.name: it for it in vars(peer_tasks).values() if isinstance(it, Task)})
-    return Client()
-
-
-@pytest.mark.parametrize("values", [[], [3, None, "a"], [[1, [2]], []], [1, b"\xff", [{"a": b"\r\n--"}]]])
+@pytest.mark.parametrize(
+    "values", [[], [3, None, "a"], [[1, [2]], []], [1, b"\xff", [{"a": b"\r\n--"}]], [{"value": 1}]]
+)
 def test_result_is_the_list_of_the_childrens_results(either: Client, values: list[Any]) -> None:
     assert spread.options(client=either).submit(values).result(PATIENCE) == values
 

@@ -20,11 +20,7 @@ import pytest
 from grapevine import AsyncClient, Client, GrapevineError, JobFailed, _async_client
 from grapevine._forms import JSON, Body
 from peer_tasks import mirror, read_page
-from support import PATIENCE, TESTS, Gate, api
-
-
-def connections_of(client: Client) -> httpx.Client:
-    return client._calls._io._pool(None, httpx.Client, httpx.HTTPTransport)
+from support import PATIENCE, TESTS, Gate, api, connections_of
 
 
 @pytest.fixture
@@ -52,7 +48,7 @@ def test_file_is_sent_with_its_media_type_and_the_result_is_saved(client: Client
     (tmp_path / "a.pdf").write_bytes(data)
     job = client.submit("reverse", tmp_path / "a.pdf")
     assert job.save(tmp_path / "out", PATIENCE).read_bytes() == data[::-1]
-    assert job.log() == "input.pdf\n"
+    assert job.log() == "a.pdf\n"
 
 
 def test_open_file_arrives_as_a_path_with_its_suffix(client: Client, page: Path) -> None:
@@ -257,10 +253,10 @@ def test_pipe_passes_forms_and_suffixes_on(client: Client, page: Path) -> None:
 
 
 @pytest.mark.parametrize("suffix", [".json", ".tar.gz", ".JPG"])
-def test_lone_file_keeps_its_suffix_and_its_bytes(client: Client, tmp_path: Path, suffix: str) -> None:
+def test_lone_file_keeps_its_name_and_its_bytes(client: Client, tmp_path: Path, suffix: str) -> None:
     (file := tmp_path / f"a{suffix}").write_text(" [1.0, 2]")
     job = client.submit("reverse", file)
-    assert (job.result(PATIENCE), job.log()) == (b"]2 ,0.1[ ", f"input{suffix}\n")
+    assert (job.result(PATIENCE), job.log()) == (b"]2 ,0.1[ ", f"a{suffix}\n")
 
 
 def test_both_clients_work_in_one_event_loop_after_another(client: Client, page: Path) -> None:

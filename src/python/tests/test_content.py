@@ -13,6 +13,7 @@ from enum import Enum
 from math import inf, nan
 from pathlib import Path, PurePath
 from typing import Annotated, Any, NamedTuple
+from urllib.parse import quote
 from uuid import UUID
 
 import httpx
@@ -25,7 +26,7 @@ from pydantic.json_schema import SkipJsonSchema
 from grapevine import Client, GrapevineError, JobFailed, Task, job, task
 from grapevine._content import encode
 from grapevine._errors import Mismatch
-from grapevine._forms import Body
+from grapevine._forms import ARGUMENTS, Body, packed, unpacked
 from grapevine._signature import Signature
 from support import TESTS
 
@@ -104,9 +105,9 @@ def function_of(parameters: str) -> Signature:
 
 
 def content(value: Any) -> Any:
-    """Makes values equal if they have the same types, and their files the same suffixes and bytes."""
+    """Makes values equal if they have the same types, and their files the same names and bytes."""
     if isinstance(value, Path):
-        return value.suffixes, value.read_bytes()
+        return value.name, value.read_bytes()
     if isinstance(value, BaseModel | Page):
         return type(value), content(vars(value))
     if isinstance(value, dict):
@@ -118,14 +119,19 @@ def plain_form(*fields: tuple[str, Any]) -> Body:
     """Makes a form as a browser or curl does. A tuple is a file's name and content."""
     parts = [(name, (None, it) if isinstance(it, str) else it) for name, it in fields]
     request = httpx.Request("POST", "http://localhost", files=parts)
-    return Body(request.headers["Content-Type"], [request.read()])
+    return unpacked(request.headers, request.read())
+
+
+def received(value: Body) -> Body:
+    body = packed(value)
+    return unpacked(httpx.Headers(body.headers()), b"".join(body))
 
 
 @pytest.mark.parametrize(
     ("annotation", "value"),
     [
         *((Any, it) for it in (None, False, "", 2**70, "ä\0", b"", {"value": 1}, {"value": b"a"})),
-        *((Any, {key: [b"\xff", FILE]}) for key in ("", "$", "a/b", '"\r\n', "%2F", "ä", "0")),
+        *((Any, {key: [b"\xff", FILE]}) for key in ("", "$", "a/b", '"\r\n', "%2F", "~1", "ä", "0")),
         (Any, {}),
         (Any, []),
         (Path, FILE),
@@ -236,18 +242,29 @@ def test_lazy_iterable_of_files_is_refused_as_parameter_and_is_a_list_as_result(
     ".pdf .xlsx .docx .webp .m4a .csv.gz .tar.gz .nii.gz .parquet .npz .jsonl .safetensors .ogg .yaml".split()
     + [".xml", ".json", ".JPG", ".jpeg", ".eml"],
 )
-def test_file_keeps_its_suffix(suffix: str, tmp_path: Path) -> None:
-    (file := tmp_path / f"upload{suffix}").write_text("x")
+def test_file_keeps_its_name(suffix: str, tmp_path: Path) -> None:
+    (file := tmp_path / f"ä %22; 文{suffix}").write_text("x")
     assert content(mirror_of(Path).submit(file).result()) == content(file)
     assert content(mirror_of(list[Path]).submit([file]).result()) == content([file])
 
 
-@pytest.mark.parametrize("name", ["../../up.txt", "/etc/passwd", "a./../b", "a.$(id)", "a." + "x" * 300])
-def test_name_of_an_upload_gives_only_a_harmless_suffix(name: str, tmp_path: Path) -> None:
-    for body in plain_form(("file", (name, b"x"))), Body(f'text/plain;suffix="{name}"', [b"x"]):
+@pytest.mark.parametrize(
+    ("name", "checked"),
+    [
+        ("../../up.txt", "up.txt"),
+        ("/etc/passwd", "passwd"),
+        ("a\\..\\b", "b"),
+        ("a/..", "file"),
+        ("a/", "file"),
+        ("c:\x7f*", "c___"),
+        ("ä" * 300 + ".gz", "ä" * 98 + ".gz"),
+    ],
+)
+def test_name_of_an_upload_is_checked(name: str, checked: str, tmp_path: Path) -> None:
+    lone = unpacked({"content-disposition": f"inline; filename*=UTF-8''{quote(name)}"}, b"x")
+    for body in plain_form(("file", (name, b"x"))), lone:
         file = function_of("file: Path").call(body, tmp_path)()["file"]
-        assert (file.parent, file.name[:5]) == (tmp_path, "input")
-        assert file.suffix in ("", ".txt")
+        assert (file.parent.parent, file.name) == (tmp_path, checked)
 
 
 @pytest.mark.parametrize("as_form", [False, True])
@@ -282,8 +299,11 @@ def test_submitter_cannot_name_a_file_of_the_worker(
     def read(number: int, value: Any) -> None: ...
 
     read.__annotations__["value"] = annotation
+    payload = encode({"number": 1, "value": value})
+    if as_form:
+        payload.media_type = ARGUMENTS
     with pytest.raises(Mismatch, match="never the name"):
-        Signature(read).call(encode({"number": 1, "value": value}, as_form), tmp_path)
+        Signature(read).call(received(payload), tmp_path)
 
 
 def test_lone_path_takes_a_name_as_its_content(tmp_path: Path) -> None:
@@ -353,8 +373,7 @@ def test_waiting_job_stays_valid_when_a_parameter_is_added(
     parameters: str, arguments: Any, added: str, tmp_path: Path
 ) -> None:
     sent = function_of(parameters).payload(**arguments)
-    stored = Body(sent.media_type, [b"".join(sent)])  # A worker moves the file of a payload.
-    seen = function_of(parameters + added).call(stored, tmp_path)()
+    seen = function_of(parameters + added).call(received(sent), tmp_path)()
     assert content(seen) == content({**arguments, "added": 7} if added else arguments)
 
 
@@ -397,9 +416,6 @@ def test_plain_form_fills_the_parameters(parameters: str, fields: Any, expected:
     )
 
 
-WHOLE = encode({"a": b"content"})
-
-
 @pytest.mark.parametrize(
     ("parameters", "payload", "error"),
     [
@@ -413,13 +429,10 @@ WHOLE = encode({"a": b"content"})
         ("a: Path", plain_form(("a", UPLOAD), ("c", "1")), "c: The task has no such parameter"),
         ("a: Path", plain_form(("a", NAME)), "never the name"),
         ("a: list[Path]", plain_form(("a", f'["{NAME}"]')), "never the name"),
-        ("a: Path", plain_form(("$", '{"a": null}'), ("a", NAME)), "never the name"),
         ("a: Path", plain_form(("a", UPLOAD), ("a", UPLOAD)), "path"),
         ("a: str", plain_form(("a", UPLOAD)), "string"),
         ("a", plain_form(("$", '{"a": 1}'), ("a", UPLOAD)), "no place"),
         ("a", plain_form(("$", "{}"), ("../a", UPLOAD)), "no place"),
-        ("a", Body(WHOLE.media_type, WHOLE.pieces[:-1]), "not a valid form"),
-        ("a", Body("multipart/form-data", WHOLE.pieces), "not a valid form"),
         ("a", Body("application/json", [b"[" * 100_000]), "not JSON"),
     ],
 )
@@ -428,6 +441,11 @@ def test_payload_that_does_not_fit_is_a_mismatch(
 ) -> None:
     with pytest.raises(Mismatch, match=error):
         function_of(parameters).call(payload, tmp_path)
+
+
+def test_text_cannot_stand_in_the_place_of_a_file() -> None:
+    with pytest.raises(ValueError, match="needs a file name"):
+        plain_form(("$", '{"a": null}'), ("a", NAME))
 
 
 def test_equal_values_give_equal_bytes_in_another_process(tmp_path: Path) -> None:
@@ -443,7 +461,7 @@ def test_equal_values_give_equal_bytes_in_another_process(tmp_path: Path) -> Non
 
 
 def test_form_can_contain_another_form() -> None:
-    inner = b"".join(encode({"value": [b"a"]}))
+    inner = b"".join(packed(encode({"value": [b"a"]})))
     assert mirror_of(Any).submit([inner]).result() == [inner]
 
 
@@ -459,7 +477,7 @@ def test_files_of_a_result_outlive_the_job_and_can_be_piped(tmp_path: Path) -> N
         return glue.join(page.read_text() for page in pages)
 
     pages = split.submit("a b").result(folder=tmp_path)
-    assert (join(pages), sorted(tmp_path.glob("*/*"))) == ("a+b", pages)
+    assert (join(pages), sorted(tmp_path.glob("*/*/*"))) == ("a+b", pages)
     assert split.submit("a b").pipe("join").result() == "a+b"
     assert mirror_of(Any).submit({"pages": pages, "glue": "-"}).pipe("join").result() == "a-b"
 

@@ -8,6 +8,7 @@ import shutil
 import socket
 import sys
 import textwrap
+import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -15,8 +16,10 @@ from typing import Any
 import pytest
 
 from grapevine import job, task
+from grapevine._content import encode
+from grapevine._forms import packed, unpacked
 from grapevine._pool import Slot
-from support import Answer, Gate, Supervisor
+from support import PATIENCE, Answer, Gate, Supervisor
 
 # A supervisor is slow to start, so most tests send the body of their function to the one task `script`.
 SCRIPT = """
@@ -59,6 +62,10 @@ async def double_price(order: Order):
 def copy(file: Path):
     print(file, end="")
     return file
+
+@task
+def on_disk(pages: list[Path]):
+    return [(it.name, it.stat().st_size) for it in job.folder.parent.rglob("*") if it.is_file()]
 
 @task
 def reverse(data: bytes):
@@ -142,7 +149,44 @@ def test_path_is_raw_keeps_its_media_type_and_is_deleted(shared: Supervisor) -> 
     answer = shared.call("copy", data, "application/pdf; version=2")
     assert (answer.response.headers["Content-Type"], answer.response.content) == ("application/pdf", data)
     assert Path(answer.log).name == "input.pdf"
-    assert run(shared, f"return Path({answer.log!r}).parent.exists()").result is False
+    deadline = time.monotonic() + PATIENCE
+    while run(shared, f"return Path({answer.log!r}).parents[2].exists()").result:
+        assert time.monotonic() < deadline
+
+
+@pytest.mark.parametrize("size", [1, 3_000_000])
+def test_form_is_on_the_disk_only_as_its_files(shared: Supervisor, size: int, tmp_path: Path) -> None:
+    (file := tmp_path / "ä.txt").write_bytes(bytes(size))
+    form = packed(encode([file, file]))
+    assert shared.call("on-disk", b"".join(form), form.media_type).result == [["ä.txt", size]] * 2
+
+
+@pytest.mark.parametrize("size", [1, 3_000_000])
+def test_malformed_form_is_a_mismatch(shared: Supervisor, size: int) -> None:
+    form = packed(encode([bytes(size)]))
+    for content, media_type in (b"".join(form)[:-9], form.media_type), (b"".join(form), form.essence):
+        answer = shared.call("on-disk", content, media_type)
+        assert "not a valid form" in answer.error(422)
+        assert answer.response.json()["mismatch"] is True
+
+
+def test_list_of_children_has_each_distinct_file_once(shared: Supervisor) -> None:
+    body = """
+        from grapevine import fan_out
+        file = Path(__file__)
+        large = [reverse.job(bytes(100_000)) for _ in range(2)]
+        return fan_out([copy.job(file), on_disk.job([file, file]), *large])
+    """
+    response = run(shared, body).response
+    children = unpacked(response.headers, response.content)
+    assert [file.name for file in children.files.values()] == ["tasks.py", "bytes"]
+    lines = map(json.loads, b"".join(children).splitlines())
+    assert [it["files"] for it in lines if "type" in it] == [
+        {"": 0},
+        {"/pages/0": 0, "/pages/1": 0},
+        {"": 1},
+        {"": 1},
+    ]
 
 
 def test_result_can_be_a_file_in_the_folder_of_the_job(shared: Supervisor) -> None:

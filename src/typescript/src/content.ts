@@ -1,69 +1,98 @@
 /**
  * Turns values into payloads, and results into values. A value arrives whole, or is refused.
  *
- * A lone file is raw content, and a value without files is JSON. Any other value is multipart/form-data: the part `$`
- * has it as JSON with null in the place of each file, and each further part is a file that is named after its place,
- * such as `pages/0`.
- *
- * The peer joins the results of children into such a form. Their parts have the file name `result`, and may be forms
- * themselves. The part `$arguments` is a form with further members of the value.
+ * A value with files is sent as multipart/form-data: the part `$` has it as JSON with null in the place of each file,
+ * and each further part is a file that is named after its place, such as `pages/0`. It comes back as that JSON with a
+ * list of its files, or as raw content if it is a lone file.
  */
 
-const BINARY = 'application/octet-stream';
-const MAX_DEPTH = 17;
+export const BINARY = 'application/octet-stream';
+/** Files up to this size are sent without asking whether the peer has them. */
+export const SMALL_BYTES = 64 << 10;
 const HASHED_AT_ONCE = 4 << 20;
+const MAX_HASHED_IN_MEMORY = 256 << 20;
+const PARALLEL_DOWNLOADS = 4;
+/** The file name of bytes that were no file. */
+const NAMELESS = 'bytes';
 
-/** Content that is not plain JSON. The media type is kept apart, because a `Blob` would change it to lower case. */
-export interface Raw {
-  type: string;
-  content: Blob;
+export interface Payload {
+  /** JSON, or raw bytes that are no file. */
+  body: string | Blob;
+  /** The files by the names of their parts. That of a lone file is `$`. */
+  files: Map<string, Blob>;
 }
 
-/** Returns the text of plain JSON, or else raw content. Equal values give equal bytes. Throws a `TypeError` at a loss. */
-export async function encode(value: unknown): Promise<string | Raw> {
-  const lone = asBlob(value);
-  if (lone) return { type: (lone.type || BINARY) + suffixOf(lone).replace(/^\./, ';suffix=.'), content: lone };
+/** A file of a result, as the REST API lists it. */
+export interface FileEntry {
+  /** A JSON pointer such as `/pages/0`, which is empty if the file is the whole result. */
+  place: string;
+  name: string;
+  mediaType: string;
+  size: number;
+  digest: string;
+  /** Whether retention has deleted it. */
+  gone?: boolean;
+}
+
+/** Returns the text of plain JSON, or else a payload for {@link pack}. Throws a `TypeError` at a loss. */
+export function encode(value: unknown): string | Payload {
   const files = new Map<string, Blob>();
   const text = JSON.stringify(withoutFiles(value ?? null, [], files));
-  if (files.size === 0) return text;
-  const boundary = await digest(new Blob([text, ...files.values()]));
-  const head = (rest: string, type: string) => `--${boundary}\r\nContent-Disposition: form-data; ${rest}\r\nContent-Type: ${type}\r\n\r\n`;
-  const parts = [...files].flatMap(([name, file]) =>
-    [head(`name="${name}"; filename="${'name' in file ? `file${suffixOf(file)}` : 'bytes'}"`, BINARY), file, '\r\n']);
-  const content = new Blob([head('name="$"', 'application/json'), text, '\r\n', ...parts, `--${boundary}--\r\n`]);
-  return { type: `multipart/form-data;boundary=${boundary}`, content };
+  const lone = files.get('$');
+  // Large bytes become a file, so that they can be referred to. The peer would not read JSON or a form within a file.
+  const isRaw = lone && !('name' in lone) && (lone.size <= SMALL_BYTES || /[/+]json\s*(;|$)|^multipart\//.test(lone.type));
+  if (isRaw) return { body: lone, files: new Map() };
+  return files.size === 0 ? text : { body: text, files };
 }
 
-/** Reads a result: JSON as a value, a form as a value with a `File` in each place, and anything else as a `Blob`. */
-export async function decode(response: Response, depth = 0): Promise<unknown> {
-  const type = response.headers.get('Content-Type') ?? '';
-  if (/^application\/json\s*(;|$)/i.test(type)) return parse(await response.text());
-  if (!/^multipart\/form-data/i.test(type)) return response.blob();
-  const form = await response.formData();
-  if (!form.has('$')) return form;
-  let value = parse(String(form.get('$')));
-  form.delete('$');
-  const parts: [string, File][] = [];
-  form.forEach((file, name) => parts.push([name, file as File]));
-  for (const [name, file] of parts) {
-    const content = file.name === 'result' && file.type.startsWith('multipart/form-data') ? await decodeNested(file, depth + 1) : file;
-    if (name === '$arguments') {
-      value = { ...content as object, ...value };
-      continue;
+/** Makes the body of a request. The digests in `references` are sent in place of their files. */
+export function pack({ body, files }: Payload, references = new Map<Blob, string>()): { body: Blob; headers: Record<string, string> } {
+  if (typeof body !== 'string') return { body, headers: { 'Content-Type': body.type || BINARY } };
+  const boundary = crypto.randomUUID();
+  const start = `--${boundary}\r\nContent-Disposition: form-data; name=`;
+  const parts = [...files].flatMap(([place, file]) => {
+    const head = `\r\n${start}"${place}"; filename="${baseName((file as File).name ?? NAMELESS)}"\r\nContent-Type: ${file.type || BINARY}\r\n`;
+    return references.has(file) ? [`${head}Grapevine-Digest: ${references.get(file)}\r\n\r\n`] : [`${head}\r\n`, file];
+  });
+  return {
+    body: new Blob([`${start}"$"\r\nContent-Type: application/json\r\n\r\n`, body, ...parts, `\r\n--${boundary}--\r\n`]),
+    headers: { 'Content-Type': `multipart/form-data;boundary=${boundary}` },
+  };
+}
+
+/** Reads a result: JSON as a value with a `File` in the place of each file, and anything else as a `Blob`. */
+export async function decode(response: Response, download: (file: FileEntry) => Promise<Response>): Promise<unknown> {
+  const type = response.headers.get('Content-Type')?.split(';')[0].trim().toLowerCase();
+  if (type === 'application/json' || type === 'application/vnd.grapevine.fields+json') return parse(await response.text());
+  if (type === 'multipart/form-data') return decodeForm(await response.formData());
+  if (type !== 'application/vnd.grapevine.files+json') return response.blob();
+  const { json, files } = parse(await response.text()) as { json: unknown; files: FileEntry[] };
+  const work = async () => {
+    for (let file; (file = files.pop()); ) {
+      const steps = file.place.split('/').slice(1).map(step => step.replaceAll('~1', '/').replaceAll('~0', '~'));
+      put(json, steps, asFile(await (await download(file)).blob(), file.name, file.mediaType));
     }
-    const steps = name.split('/').map(decodeURIComponent);
-    const own = (parent: any, step: string) => (Object.hasOwn(parent ?? {}, step) ? parent[step] : undefined);
-    if (steps.reduce(own, value) !== null) throw new TypeError(`The file ${name} has no place in the result.`);
-    steps.slice(0, -1).reduce(own, value)[steps.at(-1)!] = content;
-  }
+  };
+  // Emptying the list keeps further downloads from starting after a failure.
+  await Promise.all(Array.from({ length: PARALLEL_DOWNLOADS }, work)).finally(() => files.splice(0));
+  return json;
+}
+
+function decodeForm(form: FormData): unknown {
+  if (!form.has('$')) return form;
+  const value = parse(String(form.get('$')));
+  form.forEach((part, name) => typeof part === 'string' || put(value, name.split('/').map(decodeURIComponent), asFile(part, part.name)));
   return value;
 }
 
-/** The boundary is read from the content, because the type of a `File` is in lower case. */
-async function decodeNested(form: File, depth: number): Promise<unknown> {
-  if (depth > MAX_DEPTH) throw new TypeError(`The forms of a result may be nested ${MAX_DEPTH} times.`);
-  const boundary = /^--(.+)/m.exec(await form.slice(0, 1024).text())?.[1];
-  return decode(new Response(form, { headers: { 'Content-Type': `multipart/form-data;boundary="${boundary}"` } }), depth);
+function put(value: unknown, steps: string[], file: File): void {
+  const own = (parent: any, step: string) => (Object.hasOwn(parent ?? {}, step) ? parent[step] : undefined);
+  if (steps.reduce(own, value) !== null) throw new TypeError(`The file ${file.name} has no place in the result.`);
+  steps.slice(0, -1).reduce(own, value)[steps.at(-1)!] = file;
+}
+
+export function asFile(content: Blob, name: string, type = content.type): File {
+  return new File([content], baseName(name), { type });
 }
 
 /** Whether parsing may have rounded a whole number in this value. */
@@ -83,7 +112,7 @@ function parse(text: string): any {
 function withoutFiles(value: any, place: string[], files: Map<string, Blob>): unknown {
   const file = asBlob(value);
   if (file) {
-    files.set(place.map(encodeURIComponent).join('/'), file);
+    files.set(place.length === 0 ? '$' : place.map(encodeURIComponent).join('/'), file);
     return null;
   }
   if (value === null || typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value)) return value;
@@ -104,15 +133,32 @@ function asBlob(value: unknown): Blob | null {
   return value instanceof Blob ? value : null;
 }
 
-function suffixOf(file: Blob): string {
-  return /(\.[A-Za-z0-9][\w+-]{0,15}){1,2}$/.exec((file as File).name ?? '')?.[0] ?? '';
+/** Makes an untrusted name safe to join with a folder, by the same rules as the peer. */
+function baseName(path: string): string {
+  const characters = [...path.split(/[/\\]/).at(-1)!.replace(/[\p{Cc}\p{Cs}<>:"|?*]/gu, '_')].slice(-200);
+  while (new TextEncoder().encode(characters.join('')).length > 200) characters.shift();
+  return characters.join('').replace(/^\.{0,2}$/, 'file');
 }
 
-/** Web Crypto cannot hash a stream, so each piece is hashed together with the digest before it. */
-async function digest(content: Blob): Promise<string> {
-  let hash = new ArrayBuffer(0);
-  for (let start = 0; start < content.size; start += HASHED_AT_ONCE) {
-    hash = await crypto.subtle.digest('SHA-256', await new Blob([hash, content.slice(start, start + HASHED_AT_ONCE)]).arrayBuffer());
+/** A `Blob` never changes, so one that many jobs share is hashed once. */
+const digests = new WeakMap<Blob, Promise<string | null>>();
+
+/** Returns the SHA-256, or null if the file is too large for Web Crypto, which cannot hash a stream. */
+export function digestOf(file: Blob): Promise<string | null> {
+  if (!digests.has(file)) digests.set(file, sha256(file));
+  return digests.get(file)!;
+}
+
+async function sha256(file: Blob): Promise<string | null> {
+  const hash = (globalThis as any).process?.getBuiltinModule?.('node:crypto')?.createHash('sha256');
+  if (hash) {
+    for (let start = 0; start < file.size; start += HASHED_AT_ONCE) {
+      hash.update(new Uint8Array(await file.slice(start, start + HASHED_AT_ONCE).arrayBuffer()));
+      await new Promise((globalThis as any).setImmediate); // Reading a blob in memory never yields to the event loop.
+    }
+    return hash.digest('hex');
   }
-  return Array.from(new Uint8Array(hash), byte => byte.toString(16).padStart(2, '0')).join('');
+  if (file.size > MAX_HASHED_IN_MEMORY) return null;
+  const digest = await crypto.subtle.digest('SHA-256', await file.arrayBuffer());
+  return Array.from(new Uint8Array(digest), byte => byte.toString(16).padStart(2, '0')).join('');
 }

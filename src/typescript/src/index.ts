@@ -1,13 +1,17 @@
 /** A client of Grapevine's REST API. It needs only `fetch`. */
 
-import { decode, encode, mayBeRounded, type Raw } from './content.js';
+import { asFile, BINARY, decode, digestOf, encode, type FileEntry, mayBeRounded, pack, type Payload, SMALL_BYTES } from './content.js';
 // `npm run build` generates this module from the OpenAPI contract.
 import type { components } from './contract.js';
+
+export type { FileEntry };
 
 const RETRY_MILLIS = 60_000;
 const TEMPORARY = [429, 502, 503, 504];
 const BULK_JOBS = 500;
 const BULK_LENGTH = 4 << 20;
+const DIGESTS_PER_CALL = 1000;
+const MAX_INLINE_BYTES = 8 << 20;
 
 /** The options of a job, as in the REST API. Durations are texts such as `30s` or `PT30S`. */
 export type JobOptions = Omit<components['schemas']['JobSubmission'], 'type' | 'payload' | 'payloadFrom'>;
@@ -43,12 +47,15 @@ export interface JobState {
   progress: Progress | null;
   attempts: { number: number; workerName: string | null; detail: string; stackTrace: string | null }[];
   failure: { code: string; detail: string; retryable: boolean } | null;
-  result: { mediaType: string | null; size: number; json: unknown } | null;
+  /** `files` has the first 100 files, in whose places `json` has null. */
+  result: { mediaType: string | null; size: number; json: unknown; files?: FileEntry[]; gone?: boolean } | null;
 }
 
 /** A call has failed. `status` is its HTTP status, if the peer has refused it. */
 export class GrapevineError extends Error {
   override name = 'GrapevineError';
+  /** The type of the peer's problem details (RFC 9457). */
+  problem?: string;
 
   constructor(message: string, readonly status?: number, options?: ErrorOptions) {
     super(message, options);
@@ -85,16 +92,55 @@ export class Client {
 
   /**
    * Submits a job. The content of a `Blob`, an `ArrayBuffer` or a `Uint8Array` is sent, also from within other values.
+   * A `File` keeps its name. More than 64 KiB are not sent if the peer already has them from this client.
    * Throws a `TypeError` for a payload that would not arrive whole, such as a `Map` or NaN.
    */
   async submit<Result = unknown>(type: string, payload: unknown = null, options: SubmitOptions = {}): Promise<Job<Result>> {
     const { idempotencyKey, ...rest } = options;
-    const body = await encode(payload);
+    const body = encode(payload);
     const response = typeof body !== 'string'
-      ? await this.request(`queues/${encodeURIComponent(type)}/jobs?${query(rest)}`, submission(body, idempotencyKey))
+      ? await this.#submitFiles(`queues/${encodeURIComponent(type)}/jobs?${query(rest)}`, body, idempotencyKey)
       : await this.request('jobs', submission(jobText(type, body, rest), idempotencyKey));
     const { id, duplicate } = await response.json();
     return new Job(this, id, duplicate);
+  }
+
+  async #submitFiles(path: string, payload: Payload, key: string = crypto.randomUUID()): Promise<Response> {
+    const send = (references?: Map<Blob, string>) => {
+      const { body, headers } = pack(payload, references);
+      return this.request(path, { method: 'POST', headers: { ...headers, 'Idempotency-Key': key }, ...upload(body) });
+    };
+    try {
+      return await send(await this.#references(payload.files.values()));
+    } catch (error) {
+      if (!(error instanceof GrapevineError && error.problem?.endsWith('unknown-file'))) throw error;
+      return send(); // The file has expired meanwhile, or a load balancer has chosen another peer.
+    }
+  }
+
+  /**
+   * Returns the digests of the files that a submission need not contain, because the peer has them. A very large file is
+   * uploaded first, so that a repeated submission does not send it again.
+   */
+  async #references(files: Iterable<Blob>): Promise<Map<Blob, string>> {
+    const uses = new Map<string, Blob[]>();
+    for (const file of files) {
+      const digest = file.size > SMALL_BYTES && await digestOf(file);
+      if (digest) uses.set(digest, [...uses.get(digest) ?? [], file]);
+    }
+    for (const remaining = [...uses.keys()]; remaining.length > 0; ) {
+      const body = JSON.stringify({ digests: remaining.splice(0, DIGESTS_PER_CALL) });
+      const missing = await this.request('files/missing', { method: 'POST', headers: { 'Content-Type': 'application/json' }, body });
+      for (const digest of (await missing.json()).digests) {
+        const [file, second] = uses.get(digest)!;
+        if (second || file.size > MAX_INLINE_BYTES) {
+          await this.request(`files/${digest}`, { method: 'PUT', headers: { 'Content-Type': BINARY }, ...upload(file) });
+        } else {
+          uses.delete(digest);
+        }
+      }
+    }
+    return new Map([...uses].flatMap(([digest, equal]) => equal.map(file => [file, digest] as const)));
   }
 
   /** Submits a job for each payload, hundreds in one call. If a call fails, the earlier jobs stay. */
@@ -109,7 +155,7 @@ export class Client {
       length = 0;
     };
     for (const payload of payloads) {
-      const encoded = await encode(payload);
+      const encoded = encode(payload);
       const body = typeof encoded === 'string' ? jobText(type, encoded, options) : '';
       if (!body || bodies.length === BULK_JOBS || length + body.length > BULK_LENGTH) await flush();
       if (!body || body.length > BULK_LENGTH) {
@@ -126,7 +172,7 @@ export class Client {
   /** Creates or replaces a schedule, which submits a job with a JSON payload at each tick. */
   async schedule(name: string, cron: string, type: string, payload: unknown = null, options: JobOptions & { zone?: string } = {}): Promise<void> {
     const { zone = 'UTC', ...rest } = options;
-    const body = await encode({ cron, zone, job: { type, payload, ...rest } });
+    const body = encode({ cron, zone, job: { type, payload, ...rest } });
     if (typeof body !== 'string') throw new TypeError('The payload of a schedule cannot have files.');
     const headers = { 'Content-Type': 'application/json' };
     await (await this.request(`schedules/${encodeURIComponent(name)}`, { method: 'PUT', headers, body })).text();
@@ -155,6 +201,7 @@ export class Client {
         if (response.ok) return response;
         const problem = await response.json().catch(() => null);
         error = new GrapevineError(problem?.detail ?? `${url} answered ${response.status}.`, response.status);
+        error.problem = problem?.type;
         pause = 1000 * Number(response.headers.get('Retry-After')) || pause;
       } catch (cause) {
         init.signal?.throwIfAborted();
@@ -209,17 +256,32 @@ export class Job<Result = unknown> {
     return this.#client.job((await response.json()).id);
   }
 
-  /** Waits for the result, which is a value, perhaps with files in it, or a `Blob`. Throws {@link JobFailed} if there is none. */
+  /**
+   * Waits for the result, which is a value with a `File` in the place of each file, or a `Blob` for raw bytes. Throws
+   * {@link JobFailed} if there is none, and a {@link GrapevineError} with the status 410 if retention has deleted a file.
+   */
   async result(options: WaitOptions = {}): Promise<Result> {
     const { result } = await this.#awaitSuccess(options);
-    if (result?.json != null && !mayBeRounded(result.json)) return result.json as Result;
-    return await decode(await this.download(options)) as Result;
+    const first = result?.files?.[0];
+    if (result?.json != null && !first && !result.gone && !mayBeRounded(result.json)) return result.json as Result;
+    const response = await this.#client.request(`${this.#path}/result`, { signal: options.signal });
+    const value = await decode(response, file => this.#file(file, options.signal));
+    return (first && value instanceof Blob ? asFile(value, first.name, first.mediaType) : value) as Result;
   }
 
-  /** Waits as {@link result} does, and returns a response from which a large result can be streamed. */
-  async download(options: WaitOptions = {}): Promise<Response> {
+  /**
+   * Waits as {@link result} does, and returns a response from which a large result can be streamed. For a value with
+   * files within it, the response has `{ json, files }`. Pass one of those entries as `file` to stream that file.
+   */
+  async download({ file, ...options }: WaitOptions & { file?: FileEntry } = {}): Promise<Response> {
     await this.#awaitSuccess(options);
-    return this.#client.request(`${this.#path}/result`, { signal: options.signal });
+    return file ? this.#file(file, options.signal) : this.#client.request(`${this.#path}/result`, { signal: options.signal });
+  }
+
+  async #file({ name, digest, gone }: FileEntry, signal?: AbortSignal): Promise<Response> {
+    if (gone) throw new GrapevineError(`Retention has deleted the file ${name} of job ${this.id}. Submit the job again.`, 410);
+    if (!/^[0-9a-f]{64}$/.test(digest)) throw new GrapevineError(`The file ${name} of job ${this.id} has a malformed digest.`);
+    return this.#client.request(`${this.#path}/files/${digest}?name=${encodeURIComponent(name)}`, { signal });
   }
 
   /** Returns the last 64 KiB of each attempt's log. */
@@ -278,9 +340,20 @@ function jobText(type: string, payload: string, options: JobOptions): string {
   return `${JSON.stringify({ type, ...options }).slice(0, -1)},"payload":${payload}}`;
 }
 
-function submission(body: string | Raw, key: string = crypto.randomUUID()): RequestInit {
-  const { type, content } = typeof body === 'string' ? { type: 'application/json', content: body } : body;
-  return { method: 'POST', body: content, headers: { 'Content-Type': type, 'Idempotency-Key': key } };
+function submission(body: string, key: string = crypto.randomUUID()): RequestInit {
+  return { method: 'POST', body, headers: { 'Content-Type': 'application/json', 'Idempotency-Key': key } };
+}
+
+/**
+ * The options of `fetch` for a body that may be large. Node.js would keep all of it in memory in case of a redirect, and
+ * would give the peer only five minutes to store it. Only a dispatcher of undici, its HTTP library, can lift that limit.
+ */
+function upload(body: Blob): RequestInit {
+  if (body.size <= MAX_INLINE_BYTES) return { body };
+  const runtime = globalThis as any;
+  const usual = runtime[Symbol.for(`undici.globalDispatcher.${parseInt(runtime.process?.versions?.undici) >= 8 ? 2 : 1}`)];
+  const dispatcher = usual && { dispatch: (request: object, handler: object) => usual.dispatch({ ...request, headersTimeout: 0 }, handler) };
+  return { body, redirect: 'error', window: null, dispatcher } as RequestInit;
 }
 
 function query({ labels, workers, readers, ...options }: JobOptions): URLSearchParams {

@@ -1,6 +1,8 @@
 // These tests need a peer with the tasks of src/python/tests/peer_tasks.py. The Python tests start one and run them.
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
+import { createServer as createHttpServer } from 'node:http';
 import { createServer } from 'node:net';
 import { test } from 'node:test';
 import { Client, JobFailed } from 'grapevine-client';
@@ -17,6 +19,20 @@ async function waitingJob(t) {
   return { job, connection };
 }
 
+/** Records the options of each call. If `answer` returns a value for a path, that replaces the peer's answer. */
+function watchFetch(t, answer = () => null) {
+  const real = fetch;
+  const calls = [];
+  t.after(() => (globalThis.fetch = real));
+  globalThis.fetch = async (url, init) => {
+    calls.push(init);
+    const response = await real(url, init);
+    const other = answer(url.pathname);
+    return other ? Response.json(other, { headers: response.headers }) : response;
+  };
+  return calls;
+}
+
 test('JSON comes back unchanged', async () => {
   for (const value of [{ a: ['ä', 0.1] }, null, false, '', 'x'.repeat(2_000_000)]) {
     assert.deepEqual(await (await client.submit('mirror', value)).result(), value);
@@ -30,10 +46,10 @@ test('a blob is sent with its media type, and a raw result is a blob', async () 
 });
 
 test('files within a value reach Python and come back', async () => {
-  for (const key of ['pages', '', '$', 'a/b', '"\r\n', '%22', "ä'*", '__proto__']) {
+  for (const key of ['pages', '', '$', 'a/b', '"\r\n', '%22', '~1', "ä'*", '__proto__']) {
     const job = await client.submit('mirror', { [key]: [new File(['\r\n--'], 'a.tar.gz'), Buffer.from([255]), new Blob([]), null] });
     const [file, bytes, empty, nothing] = (await job.result())[key];
-    assert.deepEqual([file.name, await file.text(), empty.size, nothing], ['file.tar.gz', '\r\n--', 0, null], key);
+    assert.deepEqual([file.name, await file.text(), empty.size, nothing], ['a.tar.gz', '\r\n--', 0, null], key);
     assert.deepEqual(Buffer.from(await bytes.arrayBuffer()), Buffer.from([255]));
   }
 });
@@ -42,6 +58,77 @@ test('a file keeps its suffix, alone and beside other arguments', async () => {
   const page = new File(['text'], '1.WebP');
   const jobs = await client.submitMany('read-page', [page, { page, lang: 'deu' }]);
   assert.deepEqual(await Promise.all(jobs.map(job => job.result())), ['text .WebP eng', 'text .WebP deu']);
+});
+
+test('a lone file keeps its checked name in both directions', async () => {
+  const file = new File(['text'], '../ä %22;?.txt');
+  const job = await client.submit('reverse', file);
+  await job.result();
+  assert.equal(await job.log(), 'ä %22;_.txt\n');
+  assert.equal((await (await client.submit('mirror', { value: file })).result()).name, 'ä %22;_.txt');
+});
+
+for (const hashing of ['node:crypto', 'Web Crypto']) {
+  test(`a large file is uploaded once with ${hashing}`, async t => {
+    if (hashing === 'Web Crypto' && process.getBuiltinModule) t.mock.method(process, 'getBuiltinModule', () => undefined);
+    const calls = watchFetch(t);
+    for (const [size, uses, method] of [[100_000, 1, 'POST'], [100_000, 2, 'PUT'], [9 << 20, 1, 'PUT']]) {
+      const bytes = randomBytes(size);
+      await client.submit('mirror', Array(uses).fill(bytes));
+      const job = await client.submit('reverse', bytes);
+      assert.deepEqual(calls.splice(0).filter(call => call.body?.size >= size).map(call => call.method), [method]);
+      assert.ok(bytes.reverse().equals(Buffer.from(await (await job.result()).arrayBuffer())));
+    }
+  });
+}
+
+test('a small file costs no further call', async t => {
+  const calls = watchFetch(t);
+  await client.submit('mirror', [randomBytes(64 << 10)]);
+  assert.equal(calls.length, 1);
+});
+
+test('a file that the peer turns out to lack is sent after all', async t => {
+  watchFetch(t, path => path.endsWith('/missing') && { digests: [] });
+  assert.equal((await (await client.submit('reverse', randomBytes(100_000))).result()).size, 100_000);
+});
+
+test('an upload outlasts the time for which Node.js waits for an answer', async t => {
+  const key = Symbol.for('undici.globalDispatcher.1');
+  await client.request('queues');
+  const usual = globalThis[key];
+  globalThis[key] = new usual.constructor({ headersTimeout: 500 });
+  t.after(() => (globalThis[key] = usual));
+  let uploads = 0;
+  // The upload is answered only after a later, ordinary call has timed out.
+  const server = createHttpServer((request, response) => request.resume().on('end', () => {
+    if (request.method === 'POST' && ++uploads) fetch(url).catch(() => response.end('{"id":"a"}'));
+  })).listen(0, '127.0.0.1');
+  t.after(() => server.close().closeAllConnections());
+  await once(server, 'listening');
+  const url = `http://127.0.0.1:${server.address().port}`;
+  await new Client({ url }).submit('mirror', new Blob([Buffer.alloc(9 << 20)], { type: 'application/json' }));
+  assert.equal(uploads, 1);
+});
+
+test('download lists the files of a value, and streams each', async () => {
+  const job = await client.submit('mirror', { pages: [new File(['a'], 'a.txt')] });
+  const { json, files: [file] } = await (await job.download()).json();
+  assert.deepEqual([json, file.place, await (await job.download({ file })).text()], [{ pages: [null] }, '/pages/0', 'a']);
+});
+
+test('the list of files in a result is checked', async t => {
+  const job = await client.submit('mirror', [new File(['a'], 'a.txt')]);
+  const { json, files: [file] } = await (await job.download()).json();
+  let change = { name: '../../run.sh', url: 'http://127.0.0.1:1/' };
+  watchFetch(t, path => path.endsWith('/result') && { json, files: [{ ...file, ...change }] });
+  assert.equal((await job.result())[0].name, 'run.sh');
+  change = { gone: true };
+  await assert.rejects(job.result(), { status: 410, message: /deleted the file a.txt/ });
+  change = { digest: '../log' };
+  await assert.rejects(job.result(), /malformed digest/);
+  change = { place: '/__proto__/__proto__' };
+  await assert.rejects(job.result(), /no place/);
 });
 
 test('an idempotency key works with a form', async () => {
@@ -137,10 +224,10 @@ test('cancel reaches the retry', async () => {
   assert.deepEqual([await job.cancel(), (await job.state()).retryOf], [true, job.id]);
 });
 
-test('the results of children are one list, with the files of nested forms', async () => {
+test('the results of children are one list, with the files of all levels', async () => {
   const job = await client.submit('spread', { values: [1, Buffer.from('raw'), [{ page: new File(['text'], 'a.png') }]] });
   const [number, raw, [{ page }]] = await job.result();
-  assert.deepEqual([number, await raw.text(), page.name, await page.text()], [1, 'raw', 'file.png', 'text']);
+  assert.deepEqual([number, await raw.text(), page.name, await page.text()], [1, 'raw', 'a.png', 'text']);
 });
 
 test('children are listed beyond one page', async () => {

@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import codecs
 import contextlib
+import json
 import math
 import os
+import re
 import shutil
 import tempfile
 import time
 import uuid
-from collections import deque
+from collections import Counter, deque
 from collections.abc import AsyncGenerator, AsyncIterator, Callable, Iterable, Mapping, Sized
 from pathlib import Path
 from typing import Any, Generic, TypeVar, cast
@@ -21,9 +23,9 @@ from tqdm import tqdm
 
 from grapevine import _local_peer
 from grapevine._content import encode, to_json
-from grapevine._decoding import Decoder, as_upload, parse, paths_in
+from grapevine._decoding import Decoder, Upload, paths_in, put
 from grapevine._errors import GrapevineError, JobFailed, Mismatch
-from grapevine._forms import FORM, JSON, Body
+from grapevine._forms import BINARY, FIELDS, JSON, SMALL_BYTES, Body, Place, base_name, packed, place_of
 from grapevine._options import Declared, as_members, as_query, resolve
 from grapevine._running import job as running
 from grapevine._transport import Transport
@@ -36,6 +38,9 @@ WAIT_SECONDS = 20
 PAGE_JOBS = 200
 BULK_JOBS = 500
 BULK_BYTES = 4 << 20
+DIGESTS_PER_CALL = 1000
+MAX_INLINE_BYTES = 8 << 20
+SLOWEST_BYTES_PER_SECOND = 50_000
 _ANYTHING = Decoder(Any)
 
 
@@ -131,17 +136,45 @@ class AsyncClient:
         key: str | None,
         options: Mapping[str, Any],
         result: Decoder = _ANYTHING,
+        hashed: dict[object, str] | None = None,
     ) -> AsyncJob[Any]:
-        if payload and payload.media_type != JSON:
-            answer = await self._post(f"queues/{quote(type, safe='')}/jobs", payload, key, as_query(options))
+        if payload and not payload.is_plain_json:
+            path, query = f"queues/{quote(type, safe='')}/jobs", as_query(options)
+            payload, key = payload.shareable(), key or str(uuid.uuid4())
+            references = await self._references(payload.all_files(), {} if hashed is None else hashed)
+            try:
+                answer = await self._post(path, packed(payload, references), key, query)
+            except GrapevineError as error:
+                if not error.problem.endswith("unknown-file"):
+                    raise
+                # The file has expired meanwhile, or a load balancer has chosen another peer.
+                answer = await self._post(path, packed(payload), key, query)
         else:
             answer = await self._post("jobs", Body(JSON, [_submission(type, payload, options)]), key)
         return AsyncJob(self, answer["id"], answer.get("duplicate", False), result)
+
+    async def _references(self, files: dict[Place, Body], hashed: dict[object, str]) -> dict[Place, str]:
+        """Returns the digests of the files that a submission need not contain, because the peer has them.
+
+        A very large file is uploaded first, so that a repeated submission does not send it again.
+        """
+        digests = {} if Transport.stand_in else await self._io.compute(_digests, files, hashed)
+        uses, missing = Counter(digests.values()), set()
+        distinct = list(uses)
+        for start in range(0, len(distinct), DIGESTS_PER_CALL):
+            question = encode({"digests": distinct[start : start + DIGESTS_PER_CALL]})
+            missing.update((await self._send("POST", "files/missing", question)).json()["digests"])
+        for place, digest in digests.items():
+            if digest in missing and (uses[digest] > 1 or files[place].size() > MAX_INLINE_BYTES):
+                await self._send("PUT", f"files/{digest}", Body(BINARY, files[place].pieces))
+                missing.remove(digest)
+        return {place: digest for place, digest in digests.items() if digest not in missing}
 
     async def _submit_in_bulk(
         self, type: str, payloads: Iterable[Any], options: dict[str, Any]
     ) -> AsyncIterator[list[AsyncJob[Any]]]:
         texts: list[bytes] = []
+        hashed: dict[object, str] = {}
 
         async def flush() -> list[AsyncJob[Any]]:
             answer = await self._post("jobs/bulk", Body(JSON, [b'{"jobs":[%b]}' % b",".join(texts)]))
@@ -150,13 +183,13 @@ class AsyncClient:
 
         for payload in payloads:
             body = await self._io.compute(encode, payload)
-            text = _submission(type, body, options) if body.media_type == JSON else b""
+            text = _submission(type, body, options) if body.is_plain_json else b""
             if texts and (
                 not text or len(texts) == BULK_JOBS or sum(map(len, texts)) + len(text) > BULK_BYTES
             ):
                 yield await flush()
             if not text or len(text) > BULK_BYTES:
-                yield [await self._submit(type, body, None, options)]
+                yield [await self._submit(type, body, None, options, hashed=hashed)]
             else:
                 texts.append(text)
         if texts:
@@ -210,10 +243,11 @@ class AsyncClient:
     ) -> httpx.Response:
         """`wait` is the time in seconds for which the peer may be silent because it has nothing to say."""
         seconds = max(0.1, min(120 + wait, until - time.monotonic()))
-        limits = httpx.Timeout(None if seconds == math.inf else seconds, connect=min(10, seconds))
         headers = dict(headers) | ({"Authorization": f"Bearer {key}"} if key else {})
-        if body:
-            headers |= {"Content-Type": body.media_type, "Content-Length": str(body.size())}
+        headers |= body.headers() if body else {}
+        # The peer answers only after it has stored the body, which takes long with a distant database.
+        storing = int(headers.get("Content-Length", 0)) // SLOWEST_BYTES_PER_SECOND
+        limits = httpx.Timeout(None if seconds == math.inf else seconds + storing, connect=min(10, seconds))
         request = {"method": method, "url": url, "headers": headers, "params": params}
         if Transport.stand_in:
             return await self._io.compute(Transport.stand_in, httpx.Request(content=body, **request))
@@ -276,13 +310,13 @@ class AsyncJob(Generic[R]):
     ) -> R:
         deadline = _deadline(timeout)
         about = (await self._await_success(deadline, on_progress))["result"] or {}
-        body = Body(about.get("mediaType") or "", [])
+        body = _described(about)
         try:
-            if body.essence == FORM or self._decoder.takes_raw(body):
-                return cast(R, await self._result_with_files(body.media_type, folder, deadline))
-            if (value := about.get("json")) is None:
+            if _is_composite(about) or self._decoder.takes_raw(body):
+                return cast(R, await self._result_with_files(about, folder, deadline))
+            if (value := about.get("json")) is None or body.name or about.get("gone"):
                 response = await self._client._send("GET", f"{self._path}/result", deadline=deadline)
-                if body.essence != JSON:
+                if body.essence not in (JSON, FIELDS):
                     return cast(R, response.content)
                 value = response.json()
             return cast(
@@ -293,29 +327,56 @@ class AsyncJob(Generic[R]):
                 f"Job {self.id} has succeeded, but its result is not as declared: {error}"
             ) from None
 
-    async def _result_with_files(self, media_type: str, parent: str | Path | None, deadline: float) -> Any:
+    async def _result_with_files(self, about: Any, parent: str | Path | None, deadline: float) -> Any:
         parent = Path(parent or running.folder)
         parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         folder = Path(tempfile.mkdtemp(prefix="result-", dir=parent))
-        body, kept = Body(media_type, [folder / "content"]), set()
+        kept = set()
         try:
-            await self._download(folder / "content", deadline)
-            value = await self._io.compute(parse if body.essence == FORM else as_upload, body, folder)
+            if _is_composite(about):
+                value = await self._download_all(folder, deadline)
+            else:
+                lone = _described(about)
+                value = Upload(lone.new_path(folder), lone.is_nameless)
+                await self._download("result", value.file, deadline)
             value = await self._io.compute(self._decoder.decode, value, "result", False)
-            kept = set(paths_in(value))
+            kept = {path.parent.name for path in paths_in(value)}
             return value
         finally:
-            for file in set(filter(Path.is_file, folder.rglob("*"))) - kept:
-                file.unlink()
-            if not kept:
-                shutil.rmtree(folder)
+            for unused in [it for it in folder.iterdir() if it.name not in kept] if kept else [folder]:
+                shutil.rmtree(unused)
+
+    async def _download_all(self, folder: Path, deadline: float) -> Any:
+        """Returns the result with an `Upload` in the place of each file."""
+        listing = (await self._client._send("GET", f"{self._path}/result", deadline=deadline)).json()
+
+        async def download(number: int) -> None:
+            entry = listing["files"][number]
+            file = Body(entry["mediaType"], [], base_name(entry["name"]))
+            if entry.get("gone"):
+                raise GrapevineError(
+                    f"Retention has deleted the file {file.name} of job {self.id}. Submit the job again.", 410
+                )
+            if not re.fullmatch("[0-9a-f]{64}", entry["digest"]):
+                raise GrapevineError(f"The file {file.name} of job {self.id} has a malformed digest.")
+            upload = Upload(file.new_path(folder, number), file.is_nameless)
+            put(listing["json"], place_of(entry["place"]), upload)
+            await self._download(f"files/{entry['digest']}", upload.file, deadline)
+
+        await self._io.each(download, range(len(listing["files"])))
+        return listing["json"]
 
     async def save(
         self, file: str | Path, timeout: float | None = None, on_progress: OnProgress | None = None
     ) -> Path:
         deadline = _deadline(timeout)
-        await self._await_success(deadline, on_progress)
-        await self._download(Path(file), deadline)
+        target = Path(file).absolute()
+        if _is_composite((await self._await_success(deadline, on_progress))["result"] or {}):
+            value = await self._download_all(target, deadline)
+            text = json.dumps(value, default=lambda it: it.file.relative_to(target).as_posix())
+            await self._io.compute((target / "result.json").write_text, text)
+        else:
+            await self._download("result", target, deadline)
         return Path(file)
 
     async def stream(
@@ -331,8 +392,8 @@ class AsyncJob(Generic[R]):
 
         return pieces()
 
-    async def _download(self, file: Path, deadline: float) -> None:
-        async with self._stream("result", deadline=deadline) as chunks:
+    async def _download(self, part: str, file: Path, deadline: float) -> None:
+        async with self._stream(part, deadline=deadline) as chunks:
             with file.open("wb") as output:
                 async for chunk in chunks:
                     await self._io.compute(output.write, chunk)
@@ -389,6 +450,32 @@ class AsyncJob(Generic[R]):
             await self._io.sleep(0.05)
 
 
+def _digests(files: dict[Place, Body], hashed: dict[object, str]) -> dict[Place, str]:
+    """Hashes the large files. `hashed` remembers the unchanged ones for the further jobs of a `map`."""
+
+    def digest_of(file: Body) -> str:
+        (path,) = file.pieces
+        # Timestamps are coarse, so a file that has just changed may change again without a new one.
+        if isinstance(path, bytes) or (stat := path.stat()).st_mtime > time.time() - 2:
+            return file.digest()
+        version = path, stat.st_ino, stat.st_size, stat.st_mtime_ns, stat.st_ctime_ns
+        return hashed.get(version) or hashed.setdefault(version, file.digest())
+
+    return {place: digest_of(file) for place, file in files.items() if file.size() > SMALL_BYTES}
+
+
+def _is_composite(result: Any) -> bool:
+    """Whether the `result` of a job's state is a value with files within it."""
+    return any(file["place"] for file in result.get("files") or [])
+
+
+def _described(result: Any) -> Body:
+    """Returns an empty body with the media type and name of a result that is not composite."""
+    if files := result.get("files"):
+        return Body(files[0]["mediaType"], [], base_name(files[0]["name"]))
+    return Body(result.get("mediaType") or "", [])
+
+
 def _deadline(timeout: float | None) -> float:
     return math.inf if timeout is None else time.monotonic() + timeout
 
@@ -400,8 +487,8 @@ def _submission(type: str, payload: Body | None, options: Mapping[str, Any]) -> 
 
 def _refusal(response: httpx.Response) -> GrapevineError:
     try:
-        detail = response.json()["detail"]
+        detail, problem = response.json()["detail"], str(response.json().get("type", ""))
     except (ValueError, KeyError, TypeError):
-        detail = f"{response.url} answered {response.status_code}."
+        detail, problem = f"{response.url} answered {response.status_code}.", ""
     hint = " Set GRAPEVINE_KEY to a key of this peer." if response.status_code == 401 else ""
-    return GrapevineError(detail + hint, response.status_code)
+    return GrapevineError(detail + hint, response.status_code, problem)

@@ -7,8 +7,8 @@ import inspect
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, TypeVar, overload
 
-from grapevine._content import to_json
-from grapevine._forms import CHILDREN, Body
+from grapevine._content import to_json, with_files
+from grapevine._forms import CHILDREN, Body, Place, pointer_of
 from grapevine._options import as_members
 from grapevine._running import job
 
@@ -59,19 +59,37 @@ def fan_out(children: Iterable[Child[Any]], /, then: Any = None, *args: Any, **k
     if not job.id:
         results = [_awaited(child._call()) for child in children]
         return _awaited(then(results, *args, **kwargs)) if then else results
-    pieces = [piece for child in children for piece in child._entry.pieces]
+    entries = [child._entry for child in children]
     if then:
         arguments, results_in = then._signature().further_arguments(*args, **kwargs)
-        pieces += _entry(then, arguments, last=True, results_in=results_in).pieces
-    return Body(CHILDREN, pieces)
+        entries.append(_entry(then, arguments, last=True, results_in=results_in))
+    return _list_of(entries)
 
 
-def _entry(task: Task[..., Any, Any], payload: Body, **members: Any) -> Body:
+def _entry(task: Task[..., Any, Any], payload: Body, **members: Any) -> tuple[dict[str, Any], Body]:
     if refused := task._options.keys() - _OWN - _IGNORED or (task._key and {"idempotency_key"}):
         raise TypeError(f"A child cannot have {min(refused)}, but only {', '.join(sorted(_OWN))}.")
     members |= {name: value for name, value in task._options.items() if name in _OWN}
-    line = {"type": task.name, "mediaType": payload.media_type, "size": payload.size(), **as_members(members)}
-    return Body(CHILDREN, [to_json(line) + b"\n", *payload.pieces, b"\n"])
+    return {"type": task.name, **as_members(members)}, payload.shareable()
+
+
+def _list_of(entries: list[tuple[dict[str, Any], Body]]) -> Body:
+    """The list has each distinct file once, and the lines name their files by index."""
+    lines: list[bytes] = []
+    files: dict[Place, Body] = {}
+    indexes: dict[object, int] = {}
+    for line, payload in entries:
+        own = {}
+        for place, file in payload.all_files().items():
+            index = own[pointer_of(place)] = indexes.setdefault((file.name, *file.pieces), len(indexes))
+            files[(str(index),)] = file
+        line = line | ({"files": own} if own else {})
+        if payload.name:
+            lines += [to_json(line), b"\n"]
+        else:
+            line |= {"mediaType": payload.media_type, "size": payload.size()}
+            lines += [to_json(line), b"\n", *payload, b"\n"]
+    return with_files(CHILDREN, b"".join(lines), files)
 
 
 def _awaited(value: Any) -> Any:

@@ -3,24 +3,15 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import AsyncGenerator, Awaitable, Generator, Iterable
+from collections.abc import AsyncGenerator, Generator, Iterable
 from pathlib import Path
-from typing import Any, Generic, TypeVar, cast
+from typing import Any, Generic, TypeVar
 
 from grapevine._async_client import AsyncClient, AsyncJob, OnProgress
 from grapevine._options import Declared
-from grapevine._transport import BlockingTransport
+from grapevine._transport import BlockingTransport, complete
 
 R = TypeVar("R")
-
-
-def complete(call: Awaitable[R]) -> R:
-    """Runs a coroutine that never suspends."""
-    try:
-        call.__await__().send(None)
-    except StopIteration as end:
-        return cast(R, end.value)
-    raise AssertionError("A blocking call has waited for an event loop.")
 
 
 def _iterate(values: AsyncGenerator[R, None]) -> Generator[R, None, None]:
@@ -60,6 +51,8 @@ class Client:
         self, type: str | Declared, payload: Any = None, *, idempotency_key: str | None = None, **options: Any
     ) -> Job[Any]:
         """Submits a job. The content of a `Path`, `bytes` or an open file is sent, also within a value.
+
+        A file of more than 64 KiB is not sent if the peer already has it from this client.
 
         Raises ValueError for a payload that would not arrive whole, such as NaN.
         """
@@ -145,8 +138,9 @@ class Job(Generic[R]):
     ) -> R:
         """Waits for the result, and returns it as its task declares it. A lone file is otherwise bytes.
 
-        Files are put below `folder`. By default that is a temporary one, which is deleted at this process's
-        exit, or within a task `job.folder`.
+        Each file keeps its name, in a folder of its own below `folder`. By default that is a temporary one,
+        which is deleted at this process's exit, or within a task `job.folder`. If retention has deleted a
+        file, this raises `GrapevineError` with the status 410.
 
         `on_progress` gets each new percentage and message. Raises `JobFailed` if there is no result, and
         `TimeoutError` after `timeout` seconds, also if the peer is away. That does not cancel the job.
@@ -156,13 +150,20 @@ class Job(Generic[R]):
     def save(
         self, file: str | Path, timeout: float | None = None, on_progress: OnProgress | None = None
     ) -> Path:
-        """Waits as `result` does, and streams the bytes of the result into a file."""
+        """Waits as `result` does, and streams the bytes of the result into a file.
+
+        For a value with files within it, `file` becomes a folder. That has each file in a folder of its own,
+        and `result.json`, which is the value with their relative paths.
+        """
         return complete(self._calls.save(file, timeout, on_progress))
 
     def stream(
         self, timeout: float | None = None, on_progress: OnProgress | None = None
     ) -> Generator[bytes, None, None]:
-        """Waits as `result` does, and then returns the bytes of the result in pieces, as for a response."""
+        """Waits as `result` does, and then returns the bytes of the result in pieces, as for a response.
+
+        For a value with files within it, those are the REST API's JSON with a link for each file.
+        """
         return _iterate(complete(self._calls.stream(timeout, on_progress)))
 
     def log(self) -> str:

@@ -1,8 +1,7 @@
 """Turns Python values into the bytes of payloads and results. A value is encoded whole, or is refused.
 
-There are three forms. A lone file or `bytes` is raw content, a value without any is JSON, and a value that
-contains some is a form, which `_forms` describes. Equal values always give equal bytes, because the peer
-compares those when an idempotency key is used again.
+A lone file or `bytes` is raw content, and any other value is JSON with its files beside it. Equal values
+always give equal JSON, because the peer compares that when an idempotency key is used again.
 """
 
 import contextlib
@@ -19,25 +18,30 @@ from typing import Any
 from pydantic import AliasChoices, BaseModel
 from pydantic_core import to_jsonable_python
 
-from grapevine._forms import BINARY, JSON, USUAL_SUFFIXES, Body, FileContent, Place, suffix_of, write_form
+from grapevine._forms import BINARY, JSON, MAX_FILES, NAMELESS, Body, Place, base_name
 
 _SCALARS = {str, int, float, bool, type(None)}
 
 
-def encode(value: Any, as_form: bool = False) -> Body:
+def encode(value: Any) -> Body:
     """Raises ValueError for a value that would not arrive whole, and OSError for an unreadable file."""
     splitter = _Splitter()
     rest = splitter.split(value, ())
     if (lone := splitter.files.get(())) is not None:
-        return Body(_media_type(lone) if isinstance(lone, Path | FileContent) else BINARY, [lone])
-    text = _dump(rest)
-    return write_form(text, splitter.files) if splitter.files or as_form else Body(JSON, [text])
+        return Body(BINARY, lone.pieces) if lone.name == NAMELESS else lone
+    return with_files(JSON, _dump(rest), splitter.files)
+
+
+def with_files(media_type: str, text: bytes, files: dict[Place, Body]) -> Body:
+    if len(files) > MAX_FILES:
+        raise ValueError(f"a value may have {MAX_FILES} files; put them into an archive")
+    return Body(media_type, [text], files=files)
 
 
 def to_json(value: Any) -> bytes:
     """Like `encode`, for places that take only JSON."""
     body = encode(value)
-    if body.media_type != JSON:
+    if not body.is_plain_json:
         raise ValueError("files and bytes cannot be sent here, only JSON")
     return b"".join(body)
 
@@ -47,23 +51,20 @@ def is_open_file(value: Any) -> bool:
     return all(callable(getattr(value, name, None)) for name in ("read", "seek"))
 
 
-def _read(file: Any) -> FileContent:
+def _read(file: Any) -> Body:
     """Reads the rest at once, because the file may be closed before a call is sent or repeated."""
     if inspect.iscoroutinefunction(file.read) or not isinstance(data := file.read(), bytes):
         raise ValueError(f"a {type(file).__name__} cannot be sent; use a blocking file in binary mode")
     with contextlib.suppress(OSError):  # The file may be sent again, but a pipe cannot go back.
         file.seek(-len(data), os.SEEK_CUR)
-    content = FileContent(data)
-    content.name = "file" + suffix_of(str(getattr(file, "filename", None) or getattr(file, "name", "")))
-    return content
+    name = getattr(file, "filename", None) or getattr(file, "name", "")
+    return _file(str(name) if isinstance(name, str | PurePath) else "", data)
 
 
-def _media_type(file: Path | FileContent) -> str:
-    guess, compression = mimetypes.guess_type(f"./{file.name}")
-    media_type, suffix = guess if guess and not compression else BINARY, suffix_of(file.name)
-    return (
-        f"{media_type};suffix={suffix}" if suffix and USUAL_SUFFIXES.get(media_type) != suffix else media_type
-    )
+def _file(name: str, content: bytes | Path) -> Body:
+    name = base_name(name)
+    guess, compression = mimetypes.guess_type(f"./{name}")
+    return Body(guess if guess and not compression else BINARY, [content], name)
 
 
 def _dump(value: Any) -> bytes:
@@ -86,14 +87,14 @@ class _Splitter:
     """Takes the files out of a value, and refuses what Pydantic would encode with a loss."""
 
     def __init__(self) -> None:
-        self.files: dict[Place, bytes | Path] = {}
+        self.files: dict[Place, Body] = {}
         self._changes = 0
 
     def split(self, value: Any, place: Place) -> Any:
         if type(value) in _SCALARS:
             return value
         if isinstance(value, Path | bytes | bytearray | memoryview):
-            self.files[place] = _readable(value) if isinstance(value, Path) else bytes(value)
+            self.files[place] = _readable(value) if isinstance(value, Path) else _file(NAMELESS, bytes(value))
             self._changes += 1
             return None
         if is_open_file(value):
@@ -171,8 +172,8 @@ def _check_aliases(value: Any) -> None:
                 _check_aliases(member)
 
 
-def _readable(file: Path) -> Path:
+def _readable(file: Path) -> Body:
     if not file.is_file():
         raise FileNotFoundError(f"the path {file} is not a file")
     file.open("rb").close()
-    return file.absolute()
+    return _file(file.name, file.absolute())

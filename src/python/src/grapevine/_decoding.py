@@ -13,31 +13,66 @@ from typing import Any
 from pydantic import BaseModel, PydanticInvalidForJsonSchema, PydanticUserError, TypeAdapter, ValidationError
 
 from grapevine._errors import Mismatch
-from grapevine._forms import FORM, JSON, Body, Field, Upload, read_form
+from grapevine._forms import FIELDS, Body, Place, pointer_of
 
 Schema = dict[str, Any]
 _PATHS = {"path", "file-path", "directory-path"}
 
 
+@dataclasses.dataclass
+class Upload:
+    """A file that came with a value."""
+
+    file: Path
+    was_bytes: bool
+
+
+@dataclasses.dataclass
+class Field:
+    """The values of one name in a plain form. Only the annotation can tell what they mean."""
+
+    values: list[str | Upload]
+
+
 def parse(body: Body, folder: Path) -> Any:
-    """Reads a form, or else JSON whatever the media type says, since a command's output has none."""
+    """Returns a value with `Upload` and `Field` in it.
+
+    The body is read as JSON whatever its media type says, since a command's output has none.
+    """
     try:
-        return read_form(body, folder) if body.essence == FORM else json.loads(b"".join(body))
+        value = json.loads(b"".join(body))
     except (ValueError, RecursionError) as error:
-        expected = "a valid form" if body.essence == FORM else "JSON"
-        raise Mismatch(f"the content is not {expected}: {error}") from None
+        raise Mismatch(f"the content is not JSON: {error}") from None
+    for number, (place, file) in enumerate(body.files.items()):
+        put(value, place, as_upload(file, folder, number))
+    if body.essence == FIELDS and isinstance(value, dict):
+        return {name: Field(it if isinstance(it, list) else [it]) for name, it in value.items()}
+    return value
 
 
-def as_upload(body: Body, folder: Path) -> Upload:
-    """Makes raw content a file with its suffix. If it is in a file already, that one is moved."""
-    file = folder / f"input{body.suffix()}"
-    folder.mkdir(parents=True, exist_ok=True)
+def put(value: Any, place: Place, file: object) -> None:
+    """Replaces the null at this place within the value."""
+    parent: Any = [value]
+    key: str | int = 0
+    with contextlib.suppress(LookupError, TypeError, ValueError):
+        for step in place:
+            parent = parent[key]
+            key = int(step) if isinstance(parent, list) else step
+        if parent[key] is None:
+            parent[key] = file
+            return
+    raise Mismatch(f"the file {pointer_of(place)[:100]!r} has no place in the value")
+
+
+def as_upload(body: Body, folder: Path, number: int = 0) -> Upload:
+    """Writes the content below the folder, unless it is in a file already."""
     (content,) = body.pieces
     if isinstance(content, Path):
-        content.rename(file)
+        file = content
     else:
+        file = body.new_path(folder, number)
         file.write_bytes(content)
-    return Upload(file, was_bytes=True)
+    return Upload(file, body.is_nameless)
 
 
 class Decoder:
@@ -57,8 +92,7 @@ class Decoder:
 
     def takes_raw(self, body: Body) -> bool:
         """Whether this content is a file for the annotation, and not a value to be parsed."""
-        is_value = body.essence == FORM or (body.essence == JSON and not body.parameter("suffix"))
-        return self.may_be_file and not is_value
+        return self.may_be_file and not body.is_form and not body.is_plain_json
 
     def decode(self, value: Any, name: str, is_json: bool) -> Any:
         """Raises `Mismatch`, whose text begins with the name. `is_json` says that the value has no files."""

@@ -12,11 +12,14 @@ class Mismatch(Exception):
 
 
 class GrapevineError(Exception):
-    """A call has failed. `status` is its HTTP status, or None if the peer has not refused it."""
+    """A call has failed. `status` is its HTTP status, or None if the peer has not refused it.
 
-    def __init__(self, message: str, status: int | None = None) -> None:
+    `problem` is the type of the peer's problem details (RFC 9457), or an empty text.
+    """
+
+    def __init__(self, message: str, status: int | None = None, problem: str = "") -> None:
         super().__init__(message)
-        self.status = status
+        self.status, self.problem = status, problem
 
 
 class JobFailed(GrapevineError):

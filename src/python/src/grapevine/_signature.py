@@ -19,7 +19,7 @@ from pydantic import PydanticUserError, TypeAdapter
 from grapevine._content import encode, is_open_file
 from grapevine._decoding import Decoder, as_upload, parse
 from grapevine._errors import Mismatch
-from grapevine._forms import BINARY, FORM, JSON, Body
+from grapevine._forms import ARGUMENTS, BINARY, Body
 
 
 class Signature:
@@ -84,13 +84,13 @@ class Signature:
         if only.may_be_file and (isinstance(value, Path | bytes) or is_open_file(value)):
             return encode(value)
         body = encode(named)
-        if body.media_type != JSON:
+        if body.files:
             return body
         plain = json.loads(b"".join(body))[self._first]
-        # A form always names the parameter. That keeps these values from being read as something else.
+        # These values would be read as something else without the name of their parameter.
         may_be_arguments = not self._required and (plain is None or isinstance(plain, dict))
         is_ambiguous = only.is_file or self._looks_named(plain) or may_be_arguments
-        return encode({self._first: plain}, as_form=True) if is_ambiguous else encode(plain)
+        return Body(ARGUMENTS, body.pieces) if is_ambiguous else encode(plain)
 
     def further_arguments(self, /, *args: Any, **kwargs: Any) -> tuple[Body, str | None]:
         """Encodes the arguments after the first, and if there are any, also returns the name of the first."""
@@ -119,7 +119,7 @@ class Signature:
         return lambda: self._function(*leading, **named)
 
     def _arguments(self, payload: Body, folder: Path) -> dict[str, Any]:
-        first, is_json = self._decoders.get(self._first), payload.essence != FORM
+        first, is_json = self._decoders.get(self._first), not payload.is_form
         if first and (
             first.takes_raw(payload) or (first.is_file and self._is_single and is_json and self._required)
         ):

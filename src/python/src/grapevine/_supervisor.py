@@ -19,7 +19,7 @@ from http import HTTPStatus
 from pathlib import Path
 
 from grapevine import _folders
-from grapevine._forms import JSON, Body
+from grapevine._forms import JSON, Body, Unpacker, packed, unpacked
 from grapevine._messages import Call, Cause, Failure, Program
 from grapevine._pool import KILL_SECONDS, ImportFailed, Pool, Pools, Run, in_background, path_of, report
 
@@ -54,14 +54,14 @@ class Exchange:
         self._unread -= len(piece)
         return piece
 
-    async def read(self, file: Path) -> Body:
-        """Reads the payload, and puts a large one into the file."""
+    async def read(self, folder: Path) -> Body:
+        """Reads the payload. Another thread puts the files of a large one below the folder."""
         if self._unread <= MAX_PAYLOAD_IN_MEMORY:
-            return Body(self.headers["content-type"], [await self.read_piece()])
-        with file.open("wb") as output:
+            return unpacked(self.headers, await self.read_piece())
+        with contextlib.closing(Unpacker(self.headers, folder)) as unpacker:
             while piece := await self.read_piece():
-                output.write(piece)
-        return Body(self.headers["content-type"], [file])
+                await asyncio.to_thread(unpacker.write, piece)
+            return await asyncio.to_thread(unpacker.finish)
 
     def fail(self, failure: Failure, log: str = "") -> None:
         status, members = ANSWERS[failure.cause]
@@ -77,25 +77,28 @@ class Exchange:
 
     def answer(self, status: int, body: object = None, location: str = "") -> None:
         content = json.dumps(body).encode()
-        self.writer.write(self._head(status, JSON, len(content), location) + content)
+        self.writer.write(self._head(status, Body(JSON, [content]).headers(), location) + content)
 
     async def deliver(self, result: Body) -> None:
         try:
-            size = result.size()
+            body = await asyncio.to_thread(packed, result) if result.files else result
+            headers = await asyncio.to_thread(body.headers) if result.files else body.headers()
         except OSError as gone:
             return self.fail(Failure(f"A file of the result is gone: {gone}", cause=Cause.BAD_RESULT))
-        self.writer.write(self._head(200, result.media_type, size))
-        for chunk in result:
+        self.writer.write(self._head(200, headers))
+        for chunk in body:
             self.writer.write(chunk)
             await self.writer.drain()
+            await asyncio.sleep(0)  # drain lets no other exchange run while the peer reads fast enough.
 
-    def _head(self, status: int, media_type: str, length: int, location: str = "") -> bytes:
+    def _head(self, status: int, headers: dict[str, str], location: str = "") -> bytes:
         pool = self.pool
         return (
             f"HTTP/1.1 {status} {HTTPStatus(status).phrase}\r\nConnection: close\r\n"
             + (f"Location: {location}\r\n" if location else "")
             + (f"Grapevine-Slots: {pool.usable()}\r\n" if pool and pool.usable() < len(pool.slots) else "")
-            + f"Content-Type: {media_type}\r\nContent-Length: {length}\r\n\r\n"
+            + "".join(f"{name}: {value}\r\n" for name, value in headers.items())
+            + "\r\n"
         ).encode()
 
 
@@ -138,23 +141,23 @@ class Endpoints:
         try:
             # An idle worker has no folder, so a cleaner of temporary files cannot take one away.
             folder = _folders.create()
-            payload = await exchange.read(folder / "payload")
-            run, obstacle = (
-                pool.start(Call(task, job, int(attempt), folder / "files", payload)),
-                pool.obstacle,
-            )
+            payload = await exchange.read(folder / "files")
+            run = pool.start(Call(task, job, int(attempt), folder / "files", payload))
+            refusal = Failure(pool.obstacle, cause=Cause.NOT_STARTED)
         except OSError as error:
-            obstacle = f"the payload cannot be saved: {error}"
-            while await exchange.read_piece():
-                pass  # The peer reads no answer before it has sent everything.
+            refusal = Failure(f"the payload cannot be saved: {error}", cause=Cause.NOT_STARTED)
+        except ValueError as error:
+            refusal = Failure(f"the content is not a valid form: {error}", cause=Cause.MISMATCH)
         finally:
             if folder and not run:
-                _folders.delete(folder)
+                delete(folder)
         if run:
             self.runs[location_of(run)] = run
             await self.poll(run, exchange)
         else:
-            exchange.fail(Failure(obstacle, cause=Cause.NOT_STARTED))
+            while await exchange.read_piece():
+                pass  # The peer reads no answer before it has sent everything.
+            exchange.fail(refusal)
 
     async def poll(self, run: Run, exchange: Exchange) -> None:
         """Answers with the outcome if that comes soon, and otherwise with the news."""
@@ -192,7 +195,15 @@ class Endpoints:
     def forget(self, run: Run) -> None:
         if self.runs.pop(location_of(run), None):
             run.cancel()
-            run.outcome.add_done_callback(lambda _: _folders.delete(run.call.folder.parent))
+            run.outcome.add_done_callback(lambda _: delete(run.call.folder.parent))
+
+
+def delete(folder: Path) -> None:
+    """Deletes the folder of a job. With files that may take seconds, so another thread does it."""
+    if (folder / "files").exists():
+        in_background(asyncio.to_thread(_folders.delete, folder))
+    else:
+        _folders.delete(folder)
 
 
 def location_of(run: Run) -> str:

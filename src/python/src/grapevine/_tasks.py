@@ -12,9 +12,10 @@ from typing import TYPE_CHECKING, Any, Generic, ParamSpec, Protocol, TypeVar, ov
 
 from grapevine._async_client import AsyncClient, AsyncJob
 from grapevine._children import Child
-from grapevine._client import Client, Job, complete
+from grapevine._client import Client, Job
 from grapevine._option_types import Options
 from grapevine._signature import Signature
+from grapevine._transport import complete
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack

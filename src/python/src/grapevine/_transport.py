@@ -5,15 +5,26 @@ import contextlib
 import ipaddress
 import os
 import time
-from collections.abc import AsyncIterator, Callable
-from typing import Any, ClassVar, TypeVar
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any, ClassVar, TypeVar, cast
 
 import httpx
 
 from grapevine._forms import Body
 
 T = TypeVar("T")
+_PARALLEL_CALLS = 4
 _LIMITS = httpx.Limits(max_connections=None, max_keepalive_connections=64)
+
+
+def complete(call: Awaitable[T]) -> T:
+    """Runs a coroutine that never suspends."""
+    try:
+        call.__await__().send(None)
+    except StopIteration as end:
+        return cast(T, end.value)
+    raise AssertionError("A blocking call has waited for an event loop.")
 
 
 class Transport:
@@ -68,6 +79,22 @@ class Transport:
         """Calls a function that may read or write files."""
         return await asyncio.to_thread(function, *args)
 
+    async def each(self, function: Callable[[T], Awaitable[None]], items: Iterable[T]) -> None:
+        """Calls the function for a few items at a time. No call is still running when an error is raised."""
+        remaining = iter(items)
+
+        async def work() -> None:
+            for item in remaining:
+                await function(item)
+
+        workers = [asyncio.create_task(work()) for _ in range(_PARALLEL_CALLS)]
+        try:
+            await asyncio.gather(*workers)
+        finally:
+            for worker in workers:
+                worker.cancel()
+            await asyncio.wait(workers)
+
     async def close(self) -> None:
         if pool := self._pools.pop((os.getpid(), asyncio.get_running_loop()), None):
             await pool.aclose()
@@ -95,6 +122,10 @@ class BlockingTransport(Transport):
 
     async def compute(self, function: Callable[..., T], *args: Any) -> T:
         return function(*args)
+
+    async def each(self, function: Callable[[T], Awaitable[None]], items: Iterable[T]) -> None:
+        with ThreadPoolExecutor(_PARALLEL_CALLS) as threads:
+            list(threads.map(lambda item: complete(function(item)), items))
 
     async def close(self) -> None:
         if pool := self._pools.pop((os.getpid(), None), None):

@@ -15,7 +15,7 @@ from typing import Any
 
 import httpx
 
-from grapevine._forms import CHILDREN, JSON, Body, Place, write_form
+from grapevine._forms import CHILDREN, JSON, NAMELESS, Body, Place, place_of, pointer_of, unpacked
 from grapevine._messages import Call, Cause, Failure
 from grapevine._running import run
 from grapevine._tasks import declared
@@ -46,6 +46,7 @@ class _InlinePeer:
         self.jobs: list[dict[str, Any]] = []
         self._states: dict[str, dict[str, Any]] = {}
         self._results: dict[str, Body] = {}
+        self._files: dict[str, Body] = {}
 
     def answer(self, request: httpx.Request) -> httpx.Response:
         content = request.read()
@@ -60,14 +61,20 @@ class _InlinePeer:
                     202, json={"items": list(map(self._submit_json, json.loads(content)["jobs"]))}
                 )
             case ["queues", type, "jobs"]:
-                payload = Body(request.headers["Content-Type"], [content])
+                payload = unpacked(request.headers, content)
                 return httpx.Response(
                     202, json=self._submit(type, payload, request.url.params.get_list("after"))
                 )
             case ["jobs", id] if id in self._states:
                 return httpx.Response(200, json=self._states[id])
             case ["jobs", id, "result"] if id in self._results:
-                return httpx.Response(200, content=b"".join(self._results[id]))
+                content = b"".join(self._results[id])
+                if self._results[id].files:
+                    files = self._states[id]["result"]["files"]
+                    return httpx.Response(200, json={"json": json.loads(content), "files": files})
+                return httpx.Response(200, content=content)
+            case ["jobs", _, "files", digest]:
+                return httpx.Response(200, content=b"".join(self._files[digest]))
             case ["jobs", _, "cancel"]:
                 return httpx.Response(409, json={"detail": "The job has ended already."})
             case ["jobs", _, "log"] | ["schedules", _]:
@@ -106,9 +113,15 @@ class _InlinePeer:
             state["attempts"].append({"number": 1, "stackTrace": outcome.trace})
         else:
             self._results[id] = outcome
-            state.update(status="SUCCEEDED", result={"mediaType": outcome.media_type})
+            files = [self._store(place, file) for place, file in outcome.all_files().items()]
+            state.update(status="SUCCEEDED", result={"mediaType": outcome.media_type, "files": files})
         state["finishedAt"] = datetime.now(timezone.utc).isoformat()
         return state
+
+    def _store(self, place: Place, file: Body) -> dict[str, Any]:
+        digest = file.digest()
+        self._files[digest] = file
+        return {"place": pointer_of(place), "name": file.name, "mediaType": file.media_type, "digest": digest}
 
     def _with_children(self, parent: dict[str, Any], outcome: Body | Failure) -> Body | Failure:
         if isinstance(outcome, Failure) or outcome.media_type != CHILDREN:
@@ -118,7 +131,10 @@ class _InlinePeer:
         entries = io.BytesIO(b"".join(outcome))
         outcomes: list[Body | Failure] = []
         for entry in map(json.loads, entries):
-            payload = Body(entry["mediaType"], [entries.read(entry["size"] + 1)[:-1]])
+            files = {place_of(at): outcome.files[(str(it),)] for at, it in entry.get("files", {}).items()}
+            payload = files.get(()) or Body(
+                entry["mediaType"], [entries.read(entry["size"] + 1)[:-1]], files=files
+            )
             if entry.get("last"):
                 joined = _joined(outcomes, entry.get("resultsIn"), payload)
                 if isinstance(joined, Failure):
@@ -140,12 +156,13 @@ class _InlinePeer:
 
 def _joined(outcomes: list[Body | Failure], member: str | None, arguments: Body) -> Body | Failure:
     """Joins the results of children as a peer does, or returns the first failure."""
-    parts: dict[Place, Body] = {}
+    files: dict[Place, Body] = {}
 
     def value_of(body: Body, *place: str) -> Any:
-        if body.media_type == JSON:
+        if body.media_type == JSON and not body.name:
+            files.update({place + inner: file for inner, file in body.files.items()})
             return json.loads(b"".join(body))
-        parts[place] = body
+        files[place] = Body(body.media_type, body.pieces, body.name or NAMELESS)
         return None
 
     results = []
@@ -154,14 +171,19 @@ def _joined(outcomes: list[Body | Failure], member: str | None, arguments: Body)
             return outcome
         results.append(value_of(outcome, *filter(None, [member, str(index)])))
     text = json.dumps({member: results, **(value_of(arguments) or {})} if member else results).encode()
-    return write_form(text, parts) if parts else Body(JSON, [text])
+    return Body(JSON, [text], files=files)
 
 
 def _run(id: str, type: str, payload: Body) -> Body | Failure:
     with tempfile.TemporaryDirectory(prefix="grapevine-") as folder:
         call = Call(type, id, 1, Path(folder), payload)
         outcome = run(declared[type]._signature(), call, _finish)
-        return outcome if isinstance(outcome, Failure) else Body(outcome.media_type, [b"".join(outcome)])
+        return outcome if isinstance(outcome, Failure) else _in_memory(outcome)
+
+
+def _in_memory(body: Body) -> Body:
+    files = {place: _in_memory(file) for place, file in body.files.items()}
+    return Body(body.media_type, [b"".join(body)], body.name, files)
 
 
 def _finish(awaitable: Awaitable[Any]) -> Any:

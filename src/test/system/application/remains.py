@@ -37,10 +37,11 @@ def growth(before, after):
 
 
 def inventory(hosts):
-    """Lists the processes and temporary files, without the random parts of their names."""
+    """Lists the processes and temporary files, without the random parts of their names. A cache may stay."""
     found = []
     for host in hosts:
-        files = [*host.disk.glob("tmp/**/*"), *host.disk.glob("data/spool*")]
+        files = [*host.disk.glob("tmp/**/*"), *host.disk.glob("data/grapevine-*/tmp/*")]
+        files += host.disk.glob("data/grapevine-*/" + "[0-9a-f]" * 64)
         for pid, name in host.processes().items():
             found.append(f"the process {name} on {host.name}")
             with contextlib.suppress(OSError):

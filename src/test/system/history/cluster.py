@@ -8,10 +8,12 @@ import os
 import random
 import select
 import socket
+import sqlite3
 import time
 from http.client import HTTPException
 from http.server import BaseHTTPRequestHandler
 
+from history import files
 from support import http
 from support.peers import QUICK_START, Peer, as_arguments, free_address
 from support.postgres import Postgres
@@ -36,14 +38,23 @@ class EndpointHandler(BaseHTTPRequestHandler):
     server: Endpoint
 
     def do_POST(self):
-        text = self.rfile.read(int(self.headers["Content-Length"])).decode()
-        payload, media_type = json.loads(text), "application/json"
-        status = self.receive_webhook(text) if self.path == "/hook" else self.work(payload)
-        if status == 200 and "entries" in payload:
-            media_type = "application/vnd.grapevine.children"
-            text = "".join(json.dumps(entry) + "\n" for entry in payload["entries"])
-        headers = f"Content-Type: {media_type}\r\nConnection: close\r\nContent-Length: {len(text)}"
-        self.wfile.write(f"HTTP/1.1 {status} -\r\n{headers}\r\n\r\n{text}".encode())
+        size = int(self.headers["Content-Length"])
+        if len(body := self.rfile.read(size)) < size:
+            raise ConnectionError("The request has ended early.")
+        if self.path == "/hook":
+            self.answer(self.receive_webhook(body.decode()), *files.encode({}))
+            return
+        payload, digests = files.decode(self.headers["Content-Type"], body)
+        if (status := self.work(payload, digests)) != 200:
+            self.answer(status, *files.encode({"error": "The payload has asked for this failure."}))
+        elif "entries" in payload:
+            self.answer(status, *files.encode_children(payload["entries"]))
+        else:
+            self.answer(status, *files.encode(files.answer_to(payload)))
+
+    def answer(self, status, media_type, body):
+        headers = f"Content-Type: {media_type}\r\nConnection: close\r\nContent-Length: {len(body)}"
+        self.wfile.write(f"HTTP/1.1 {status} -\r\n{headers}\r\n\r\n".encode() + body)
 
     def receive_webhook(self, text):
         """Refuses one in five, so that the requesters have to repeat some."""
@@ -56,12 +67,12 @@ class EndpointHandler(BaseHTTPRequestHandler):
         self.server.recorder.record("hook", job=job["id"], status=job["status"], genuine=genuine)
         return 200
 
-    def work(self, payload):
+    def work(self, payload, digests):
         """The payload says how long a run takes, how many attempts fail, and what the later ones answer.
 
         The answer repeats the payload. If that has `entries`, the answer is this list of children instead.
         """
-        run = {"at": time.time(), "job": self.headers["Grapevine-Job"], "worker": self.path[1:]}
+        run = {"at": time.time(), "job": self.headers["Grapevine-Job"], "worker": self.path[1:], "files": digests}
         status = 500 if int(self.headers["Grapevine-Attempt"]) <= payload["failures"] else payload["status"]
         hung_up = select.select([self.connection], [], [], payload["seconds"])[0]
         self.server.recorder.record("run", **run, payload=payload, end=time.time(), status=None if hung_up else status)
@@ -126,19 +137,19 @@ class ClusterPeer(Peer):
             self.start()
         return self.call("GET", "/actuator/health/readiness")[0] == 200
 
-    def call(self, method, path, body=None, headers=()):
-        key = ADMIN_KEY if path.startswith("queues/") else API_KEY
+    def call(self, method, path, body=None, headers=(), send=http.call):
+        key = ADMIN_KEY if method == "PUT" and path.startswith("queues/") else API_KEY
         headers = {"Authorization": f"Bearer {key}", **dict(headers)}
         try:
-            return http.call(self.port, method, path, body, headers, timeout=15)
+            return send(self.port, method, path, body, headers, timeout=15)
         except (OSError, ValueError, HTTPException):
             return NO_ANSWER, {}
 
-    def insist(self, method, path, body=None):
-        """Repeats a request while the peer is unavailable, and returns the JSON of its answer."""
+    def insist(self, method, path, body=None, send=http.call):
+        """Repeats a request while the peer is unavailable, and returns the body of its answer."""
         end = time.monotonic() + 120
         while True:
-            code, answer = self.call(method, path, body)
+            code, answer = self.call(method, path, body, send=send)
             if code not in (NO_ANSWER, 503):
                 return answer
             assert time.monotonic() < end, f"{self.name} does not answer {method} {path}"
@@ -214,6 +225,42 @@ class Cluster:
     def sharing_store_with(self, requester):
         return [requester] if self.options.sqlite else self.requesters
 
+    def one_for_each_store(self):
+        return self.requesters if self.options.sqlite else self.requesters[:1]
+
     def stored_jobs(self):
-        one_for_each_store = self.requesters if self.options.sqlite else self.requesters[:1]
-        return [job for peer in one_for_each_store for job in peer.jobs()]
+        return [job for peer in self.one_for_each_store() for job in peer.jobs()]
+
+    def age_files(self):
+        """Ends the hour for which a store keeps an upload, and PostgreSQL a copy whose job was never stored."""
+        age_uploads = "UPDATE {}file_uses SET since = 0 WHERE role = 'UPLOAD'"
+        for peer in self.one_for_each_store():
+            if self.options.sqlite:
+                peer.stop()  # It holds the write lock.
+                self._query(peer, age_uploads)
+                peer.start()
+            else:
+                self._query(peer, age_uploads)
+                self._query(peer, "UPDATE {}blobs SET kept_until = 0 WHERE kept_until > 0")
+        assert self.await_ready(self.requesters), "A requester is not ready. See its log."
+
+    def blobs_in_folders(self):
+        return [blob for peer in self.requesters for blob in peer.folder.glob("data/*/" + "[0-9a-f]" * 64)]
+
+    def stored_files(self):
+        """Describes the rows of files in the stores, and the blobs in the requesters' folders."""
+        tables = ["file_uses"] if self.options.sqlite else ["file_uses", "blobs", "blob_parts"]
+        rows = [
+            f"{count} rows of {table} at {peer.name}"
+            for peer in self.one_for_each_store()
+            for table in tables
+            if (count := int(self._query(peer, "SELECT count(*) FROM {}" + table)))
+        ]
+        return rows + self.blobs_in_folders()
+
+    def _query(self, requester, sql):
+        """Runs a statement in which {} stands for the schema, and returns its only value, if any."""
+        if not self.options.sqlite:
+            return self.database.query(sql.format("grapevine."))
+        with contextlib.closing(sqlite3.connect(requester.folder / "data/grapevine.db", timeout=60)) as store, store:
+            return next(store.execute(sql.format("")), [None])[0]

@@ -3,10 +3,13 @@
 submit, cancel, retry, read   a request that was `sent` to a `peer`, with the `code` of the answer (0 for none)
 steered, pause, resume        the same for the work type "steered", whose queue has rules
 run                           a `worker` ran a `job` with its `payload` from `at` to `end`; `status` is None if it hung up
+                              its `files` are the digests of what came with the payload, by their places
 hook                          a webhook has arrived; it is `genuine` if its signature is right
 fault                         a `target` was faulty from `began` to `at`
 silent, unready               a schedule or a peer has not recovered from the faults
 final                         the `views` that the requesters have of a `job` at the end
+download                      a `part` of a `job` at the end, which is its payload or result: the `value` and its `files`
+leftovers                     `what` the stores still have of files after all jobs were deleted
 """
 
 import collections
@@ -105,4 +108,6 @@ class History:
         outcomes = collections.Counter((job["failure"] or {}).get("code", job["status"]) for job in self.jobs.values())
         ends = collections.Counter(attempt["end"] for job in self.jobs.values() for attempt in job["attempts"])
         parents = collections.Counter(job["status"] for job in self.jobs.values() if job["children"])
-        return f"Events: {dict(kinds)}\nOutcomes: {dict(outcomes)}\nAwards: {dict(ends)}\nParents: {dict(parents)}"
+        files = {kind: sum(len(event["files"]) for event in self.of(kind)) for kind in ("run", "download")}
+        counts = {"Events": kinds, "Outcomes": outcomes, "Awards": ends, "Parents": parents, "Files": files}
+        return "\n".join(f"{title}: {dict(count)}" for title, count in counts.items())

@@ -2,7 +2,9 @@
 
 import itertools
 import math
+import re
 
+from history import files
 from history.cluster import LEASE, NO_ANSWER
 from history.events import FINAL, SLACK, group, seconds
 from history.workload import PERIOD, RATE
@@ -29,10 +31,10 @@ def judge(history):
 def result_of(payload):
     """The result that a job must have, given that the endpoint repeats each payload without a list of children."""
     if "entries" not in payload:
-        return payload
+        return files.answer_to(payload)
     results = [result_of(entry["payload"]) for entry in payload["entries"] if not entry.get("last")]
     last = payload["entries"][-1]
-    return last["payload"] | {"results": results} if last.get("last") else results
+    return files.answer_to(last["payload"] | {"results": results}) if last.get("last") else results
 
 
 @invariant
@@ -271,6 +273,42 @@ def check_last_step(history):
                 or history.runs[step][0]["at"] < history.ended[child] - SLACK
             ):
                 yield f"the last step {step} started before {child} had succeeded"
+
+
+def may_be_released(history, download):
+    """A child that has succeeded needs its payload no more, nor its result once its parent has succeeded too."""
+    job = history.jobs[download["job"]]
+    parent = history.jobs.get(job["parent"])
+    return (
+        parent and job["status"] == "SUCCEEDED" and (download["part"] == "payload" or parent["status"] == "SUCCEEDED")
+    )
+
+
+@invariant
+def check_files(history):
+    """No file that a job names is missing or damaged, neither in a run nor at the end."""
+    for run in history.of("run"):
+        if run["files"] != files.expected(run["payload"]):
+            yield f"{run['job']} ran with the files {run['files']}, and not with {files.expected(run['payload'])}"
+    for download in history.of("download"):
+        # What a run has seen counts too, in case that the answer has lost its JSON together with the files.
+        payload = history.payload(download["job"])
+        seen = payload if download["part"] == "payload" else result_of(payload)
+        for place, digest in (files.expected(download["value"]) | files.expected(seen)).items():
+            found = download["files"].get(place)
+            if found != digest and (found or not may_be_released(history, download)):
+                yield f"{place} in the {download['part']} of {download['job']} is {'damaged' if found else 'missing'}"
+    for job_id, job in history.jobs.items():
+        for end in [job["failure"] or {}, *job["attempts"]]:
+            if re.search("is (damaged|missing)", end.get("detail") or ""):
+                yield f"{job_id} has lost data: {end['detail']}"
+
+
+@invariant
+def check_leftovers(history):
+    """No file stays in a store once all jobs are deleted."""
+    for event in history.of("leftovers"):
+        yield from (f"all jobs are deleted, but this is left: {what}" for what in event["what"])
 
 
 @invariant

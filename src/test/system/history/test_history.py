@@ -56,6 +56,8 @@ def run(options, cluster, recorder):
     if not cluster.await_ready(cluster.peers):
         recorder.record("unready")
     workload.drain()
+    workload.download_files()
+    workload.delete_jobs()
 
 
 def assert_no_violation(file):

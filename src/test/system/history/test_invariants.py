@@ -2,6 +2,7 @@
 
 import pytest
 
+from history import files
 from history.events import History
 from history.invariants import INVARIANTS, judge
 from history.workload import RATE
@@ -45,7 +46,7 @@ def job(job_id, start, end, extra=(), **changes):
     view["attempts"] = [usual | {"award": n, "number": n} | one for n, one in enumerate(view["attempts"], 1)]
     sent = {"at": ord(job_id) / 100, "sent": ord(job_id) / 100, "code": 202, "body": {"concurrencyLimit": 1}}
     return [
-        {"job": job_id, "at": 2, "peer": "r0", "payload": {}, **event}
+        {"job": job_id, "at": 2, "peer": "r0", "payload": {}, "files": {}, **event}
         for event in [
             {"kind": "submit", **sent},
             {"kind": "run", "at": start, "end": end, "status": 500, "worker": "w0"},
@@ -116,6 +117,20 @@ def parent(job_id="p", **changes):
     return member(job_id, 25, 45, LIST, **{"parent": None, "result": {"json": LAST}} | changes)
 
 
+WITH_FILE = {"files": {"a-10": None}}
+SOUND, DAMAGED, MISSING = files.expected(WITH_FILE), {"/files/a-10": files.digest(b"other")}, {}
+
+
+def run_with(found):
+    """A job whose payload names a file, and whose run has got these."""
+    submit, run, final = job("b", 30, 40)
+    return [submit, run | {"payload": WITH_FILE, "files": found}, final]
+
+
+def download(job_id, part, found, value=WITH_FILE):
+    return [{"kind": "download", "at": 55, "job": job_id, "part": part, "value": value, "files": found}]
+
+
 FIRST, SECOND, STEP = member("c", 30, 32, ONE), member("d", 30, 35, TWO), member("e", 40, 41, LAST)
 TREE = parent() + FIRST + SECOND + STEP
 PAUSED = steer("resume", 5) + steer("pause", 25) + steer("resume", 35)
@@ -139,6 +154,8 @@ VIOLATING = {
     "orphans": FIRST,
     "children": parent(status="FAILED") + FIRST + member("f", 30, 32, ONE),
     "last_step": TREE + member("f", 42, 43, LAST),
+    "files": run_with(MISSING),
+    "leftovers": [{"kind": "leftovers", "at": 59, "what": ["2 rows of blobs at r0"]}],
     "pause": PAUSED + steered("b", 30, 31),
     "rate": burst(RATE + 1, 30, 31),
     "unique": steered("b", 30, 31, [(2, 3)]) + steered("c", 40, 41, [(4, 5)]),
@@ -199,6 +216,28 @@ def test_awards_of_several_periods_may_start_together():
 
 def test_unique_key_may_be_freed_before_the_start():
     assert not violated(steered("b", 20, 31, [(2, 3), (21, 33)]) + steered("c", 40, 41, [(24, 25)]))
+
+
+def test_file_must_be_sound_in_a_run_and_at_the_end():
+    assert not violated(run_with(SOUND) + download("b", "payload", SOUND))
+    assert violated(run_with(DAMAGED)) == {"files"}
+    assert violated(download("a", "payload", DAMAGED)) == {"files"}
+    assert violated(download("a", "payload", MISSING)) == {"files"}
+    assert violated(run_with(SOUND) + download("b", "payload", MISSING, {"status": 404})) == {"files"}
+
+
+def test_job_must_not_fail_for_a_lost_file():
+    assert violated(job("b", 30, 40, failure={"detail": "the file 9f86d081 is missing"})) == {"files"}
+
+
+def test_tree_may_release_only_the_files_that_it_needs_no_more():
+    assert not violated(TREE + download("c", "payload", MISSING) + download("c", "result", MISSING))
+    assert violated(TREE + download("c", "result", DAMAGED)) == {"files"}
+    assert violated(TREE + download("p", "result", MISSING)) == {"files"}
+    failed = parent(status="FAILED") + FIRST + member("d", 30, 35, TWO, 500, status="FAILED")
+    assert not violated(failed + download("c", "payload", MISSING))
+    assert violated(failed + download("c", "result", MISSING)) == {"files"}
+    assert violated(failed + download("d", "payload", MISSING)) == {"files"}
 
 
 def test_tree_may_succeed():

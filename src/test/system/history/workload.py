@@ -1,17 +1,21 @@
 """What the clients do during the faults.
 
 Jobs of the type "work" combine the features of a job at random, and two schedules add more of them. Some end
-with a list of children, which may have children too. The type "steered" exercises the rules of a queue: it has a rate
-limit, is paused now and then, and gets jobs with unique keys.
+with a list of children, which may have children too, and some jobs and children carry files. The type "steered"
+exercises the rules of a queue: it has a rate limit, is paused now and then, and gets jobs with unique keys.
 """
 
 import base64
 import collections
 import itertools
+import json
 import random
 import time
+from urllib.parse import urlencode
 
+from history import files
 from history.events import FINAL, seconds
+from support import http
 from support.waiting import spawn, wait_for
 
 CLIENTS = 5
@@ -26,6 +30,7 @@ class Workload:
         self.over = over
         self.callback = cluster.endpoint.url + "/hook"
         self.accepted = collections.defaultdict(list)  # the ids of the jobs in each store
+        self.uploads = set()  # their digests
         # The rules of a queue hold within one store.
         self.steered_requesters = cluster.sharing_store_with(cluster.requesters[0])
 
@@ -53,6 +58,36 @@ class Workload:
             views = [peer.insist("GET", f"jobs/{job['id']}") for peer in self.cluster.requesters]
             self.recorder.record("final", job=job["id"], views=views)
 
+    def download_files(self):
+        """Records the files of all payloads and results, as far as the requesters still have them."""
+        for peer in self.cluster.one_for_each_store():
+            for job in peer.jobs():
+                for part in ["payload", "result"] if job["status"] == "SUCCEEDED" else ["payload"]:
+                    self._download(peer, job["id"], part)
+
+    def _download(self, peer, job_id, part):
+        answer, digests = peer.insist("GET", f"jobs/{job_id}/{part}"), {}
+        value, links = (answer["json"], answer["files"]) if "json" in answer else (answer, [])
+        for link in links:
+            data = peer.insist("GET", f"jobs/{job_id}/files/{link['digest']}", send=http.exchange)
+            if b"file-gone" not in data:
+                digests[link["place"]] = files.digest(data)
+        self.recorder.record("download", job=job_id, part=part, value=value, files=digests)
+
+    def delete_jobs(self):
+        """Deletes all jobs, waits for their files to follow, and records those that stay."""
+        for peer in self.cluster.one_for_each_store():
+            for job in [job for job in peer.jobs() if not job["parent"]]:
+                peer.insist("DELETE", f"jobs/{job['id']}")
+        # The first look comes before any restart, which would hide a pin that has leaked.
+        self._record_leftovers(lambda: [it for it in self.cluster.blobs_in_folders() if it.name not in self.uploads])
+        self.cluster.age_files()
+        self._record_leftovers(self.cluster.stored_files)
+
+    def _record_leftovers(self, find):
+        wait_for(lambda: not find(), 60 * self.options.slow)
+        self.recorder.record("leftovers", what=list(map(str, find())))
+
     def _client(self, number):
         dice = random.Random(f"{self.options.seed} client {number}")
         for turn in itertools.count():
@@ -76,13 +111,37 @@ class Workload:
         job = self._random_job(dice, name, store)
         key = {"Idempotency-Key": name} if dice.random() < 0.6 else {}
         if key and dice.random() < 0.4:
-            spawn(self._request, "submit", dice.choice(replicas), "jobs", job, key)
+            spawn(self._send_job, dice.choice(replicas), job, key)
+        uploaded = self._upload(peer, job["payload"]) if dice.random() < 0.4 else []
         for _ in range(4 if key else 1):
-            code, answer = self._request("submit", peer, "jobs", job, key)
+            code, answer = self._send_job(peer, job, key, uploaded)
             if code == 202:
                 self.accepted[store].append(answer["id"])
                 return
             peer = dice.choice(replicas)
+
+    def _upload(self, peer, payload):
+        """Uploads a payload's own files, and one that no job will use. Returns the names of those that are stored."""
+        own = [name for name in payload.get("files", []) if not name.startswith("shared")]
+        contents = {name: files.content(name) for name in [*own, f"unused-{payload['request']}-2000"]}
+        self.uploads.update(map(files.digest, contents.values()))
+        return [
+            name for name, data in contents.items() if peer.call("PUT", f"files/{files.digest(data)}", data)[0] == 204
+        ]
+
+    def _send_job(self, peer, job, headers, uploaded=()):
+        """A job with files is sent as a form, with its options in the query."""
+        if "files" not in job["payload"]:
+            return self._request("submit", peer, "jobs", job, headers)
+        query = {
+            name: json.dumps(value) if isinstance(value, dict) else value
+            for name, value in job.items()
+            if name not in ("type", "payload", "labels")
+        }
+        query["label"] = [f"{name}={value}" for name, value in job["labels"].items()]
+        path = f"queues/{job['type']}/jobs?{urlencode(query, doseq=True)}"
+        media_type, form = files.encode(job["payload"], uploaded)
+        return self._request("submit", peer, path, job, headers | {"Content-Type": media_type}, form)
 
     def _random_job(self, dice, name, store):
         job = {
@@ -111,6 +170,8 @@ class Workload:
                 job |= feature
         if dice.random() < 0.2:
             job["payload"]["entries"] = self._random_entries(dice, name)
+        if dice.random() < 0.4:
+            job["payload"] |= files.choose(dice, name)
         return job
 
     def _random_entries(self, dice, parent):
@@ -123,6 +184,8 @@ class Workload:
                 "failures": dice.choice([0, 0, 0, 1]),
                 "status": dice.choice([200] * 19 + [422]),
             }
+            if dice.random() < 0.4:
+                payload |= files.choose(dice, payload["request"])
             entry = {"type": "work", "payload": payload, "maxAttempts": dice.choice([1, 8, 8, 8])}
             if place == "last":
                 entry |= {"last": True, "resultsIn": "results"}
@@ -131,9 +194,9 @@ class Workload:
             entries.append(entry)
         return entries
 
-    def _request(self, kind, peer, path, body=None, headers=()):
+    def _request(self, kind, peer, path, body=None, headers=(), form=None):
         sent = time.time()
-        code, answer = peer.call("GET" if kind == "read" else "POST", path, body, headers)
+        code, answer = peer.call("GET" if kind == "read" else "POST", path, form or body, headers)
         result = {"job": answer["id"], "status": answer["status"]} if code in (200, 202) else {"problem": answer}
         self.recorder.record(kind, sent=sent, peer=peer.name, code=code, body=body, **result)
         return code, answer

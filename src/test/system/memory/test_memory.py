@@ -28,6 +28,11 @@ PAGE = b"<title>Large</title>" + b"".join(b'<p>%s<a href="/%d">on</a>' % (b"word
 COMPLETION = b'{"choices":[{"index":0,"message":{"content":"%s"}}]}' % (b"word " * 200_000)
 
 
+def unique(megabytes):
+    """The pieces of a text. Each call gives another one, since equal contents would be stored and sent only once."""
+    return [uuid.uuid4().hex.encode(), *[MEGABYTE] * megabytes]
+
+
 class Endpoint(BaseHTTPRequestHandler):
     """An endpoint that answers with as many megabytes as the payload names, a site, and a model server."""
 
@@ -42,7 +47,7 @@ class Endpoint(BaseHTTPRequestHandler):
     def do_POST(self):
         body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         if "mb" in body:
-            self.answer("application/json", b'"', *[MEGABYTE] * body["mb"], b'"')
+            self.answer("application/json", b'"', *unique(body["mb"]), b'"')
         else:
             self.answer("application/json", COMPLETION)
 
@@ -166,8 +171,8 @@ def steps(peer, site):
         "streams": [lambda number=number: peer.listen(number) for number in range(256 - 8)],
         "mixed": [result] * 24
         + [lambda: peer.job(b"web-scrape", b'{"url":"%s/page","maxBytes":%d}' % (site.encode(), 20 << 20))] * 32
-        + [lambda: peer.chat(MEGABYTE * 7)] * 24
-        + [lambda: peer.job(b"echo", b'{"text":"%s"}' % (MEGABYTE * 7))] * 24
+        + [lambda: peer.chat(b"".join(unique(7)))] * 24
+        + [lambda: peer.job(b"echo", b'{"text":"%s"}' % b"".join(unique(7)))] * 24
         + [lambda: peer.batch("large", b'{"mb":6}', 12)] * 2
         + [lambda: peer.batch("echo", b'"%s"' % (b"y" * 790), 10_000)] * 4
         + [lambda: peer.batch("echo", b"[%s1]" % (b"{}," * 330_000), 8)] * 2,

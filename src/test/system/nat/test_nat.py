@@ -1,4 +1,4 @@
-"""Four real peers behind real NATs, in network namespaces: a laptop travels, and sends jobs of 8 MB from each place.
+"""Four real peers behind real NATs, in network namespaces: a laptop travels, and sends jobs of 16 MB from each place.
 
     internet 11.0.0.0/24 --+-- server, backup    public; they relay
                            +-- home router       keeps ports; the pc is behind it
@@ -10,6 +10,7 @@ It needs root, ip, nft and curl, and is skipped without them. No packet leaves t
 this process.
 """
 
+import secrets
 import shutil
 import statistics
 from concurrent.futures import ThreadPoolExecutor
@@ -19,18 +20,21 @@ from nat.lab import GO_PEER, Machine, router, run
 from support.namespaces import sh
 from support.waiting import until
 
-LARGE = "x" * 8_000_000
+
+def large_text():
+    """Each call gives another 16 MB, since a worker caches them. Their echo does not travel back."""
+    return secrets.token_hex(8_000_000)
 
 
 def measure(title, requester, worker, relay):
     """Prints what jobs cost, and returns the bytes that a large one brought to the relay."""
-    requester.job(worker, LARGE)
+    requester.job(worker, large_text())
     small = statistics.median(requester.job(worker, "hello") for _ in range(9))
     before, used = relay.received(), relay.processor()
-    large = statistics.median(requester.job(worker, LARGE) for _ in range(3))
+    large = statistics.median(requester.job(worker, large_text()) for _ in range(3))
     carried, used = (relay.received() - before) / 3, (relay.processor() - used) / 3
     print(
-        f"{title}: small job {small * 1000:.0f} ms, 8 MB each way {large:.2f} s; {relay.name} got {carried / 1e6:.1f} MB, used {used:.2f} s"
+        f"{title}: small job {small * 1000:.0f} ms, 16 MB {large:.2f} s; {relay.name} got {carried / 1e6:.1f} MB, used {used:.2f} s"
     )
     return carried
 
@@ -46,7 +50,7 @@ def interrupt(title, laptop, pc, relays, fault):
     relay = relays[laptop.reach(pc)["relayName"]]
     before = relay.received()
     with ThreadPoolExecutor() as threads:
-        job = threads.submit(laptop.job, pc, LARGE)
+        job = threads.submit(laptop.job, pc, large_text())
         until("the payload is under way", lambda: relay.received() - before > 2e6, pause=0.002)
         fault(relay)
         print(f"{title} in the middle of a job: the job ends after {job.result():.1f} s")
@@ -115,12 +119,12 @@ def journey():
     pc.reaches(pc, "RELAYED", "NAT at 11.0.0.2")
     assert measure("LAN", laptop, pc, server) < 1e6
     measure("NAT to public", laptop, server, backup)
-    server.job(pc, LARGE)
+    server.job(pc, large_text())
 
     travel(laptop, "lan-cafe", "192.168.1.12", pc)
     laptop.reaches(pc, "RELAYED")
     assert measure("NAT to NAT through a member", laptop, pc, relays[laptop.reach(pc)["relayName"]]) > 16e6
-    pc.job(laptop, LARGE)
+    pc.job(laptop, large_text())
     silent = interrupt(
         "The relay falls silent", laptop, pc, relays, lambda one: sh(f"ip link set {one.name}-eth nomaster")
     )
@@ -136,7 +140,7 @@ def journey():
 
     travel(laptop, "internet", "2001:db8::20", silent)
     laptop.reaches(silent, "DIRECT", "/ip6/")
-    laptop.job(pc, LARGE)
+    laptop.job(pc, large_text())
     print("With IPv6 only, the laptop reaches the pc, which has IPv4 only")
     if shutil.which("miniupnpd"):
         forward_port(laptop, silent)

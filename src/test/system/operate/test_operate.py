@@ -3,11 +3,16 @@
 The machines are containers, and a user with sudo logs in by SSH. The commands come from the pages; only
 placeholders are replaced, and a script that runs the jar stands in for the wheel, which ../setup covers. The check
 fails if a block on these pages is neither used nor listed in ELSEWHERE. It needs Docker and Debian's packages.
+
+The test of the backup runs on this machine instead, and needs only sqlite3 and rsync.
 """
 
+import gzip
+import hashlib
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import textwrap
 import time
@@ -15,8 +20,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from support import ROOT
-from support.peers import JAR
+from support import ROOT, http
+from support.peers import JAR, Peer, as_arguments, free_address
+from support.waiting import until
 
 NAME = f"grapevine-operate-{os.getpid()}"
 PATIENCE = 600  # seconds for anything
@@ -163,7 +169,7 @@ def install(first, other):
     with ThreadPoolExecutor() as threads:
         list(
             threads.map(
-                lambda one: one.do("sudo apt-get install -y openjdk-25-jre-headless curl openssl sqlite3"),
+                lambda one: one.do("sudo apt-get install -y openjdk-25-jre-headless curl openssl sqlite3 rsync"),
                 (first, other),
             )
         )
@@ -188,8 +194,9 @@ def join_and_leave(first, other):
     first.do(block("network", "doctor"), "connected with one other peer")
     first.do(block("access", "KEY=$(cat"), "items")
     first.do(block("monitoring", "curl"), "grapevine_connections")
+    first.save("backup.sh", block("maintenance", "sqlite3"))
     first.do(
-        block("maintenance", "sqlite3") + 'sqlite3 ~/grapevine-backup/grapevine.db "SELECT name FROM peer_names"',
+        inline("maintenance", "sh backup") + '; sqlite3 ~/grapevine-backup/grapevine.db "SELECT name FROM peer_names"',
         other.name,
     )
     first.do(block("network-key", "printf") + "cat new.key", "[0-9a-f]{64}")
@@ -256,3 +263,73 @@ def give_keys_to_clients(first):
                  -d {shlex.quote(block("access", '"readers"'))} 127.0.0.1:8080/api/v1/jobs""",
         "echo",
     )
+
+
+class PeerWithFiles(Peer):
+    """A lone peer whose jobs compress a file."""
+
+    def __init__(self, folder):
+        network = {"network.listen": free_address(), "network.mdns": False, "network.port-mapping": False}
+        super().__init__(folder, ["serve", *as_arguments(network | {"process.commands.compress.arguments": "gzip"})])
+
+    def await_ready(self):
+        until("the peer is ready", lambda: self.call("GET", "/actuator/health/readiness")[0] == 200)
+
+    def call(self, method, path, body=None, send=http.call):
+        key = (self.folder / "data/access.key").read_text().strip()
+        headers = {"Authorization": f"Bearer {key}", "Content-Type": "application/octet-stream"}
+        return send(self.port, method, path, body, headers | {"Content-Disposition": 'attachment; filename="a.bin"'})
+
+    def compress(self, file):
+        """Returns the path of a job that has succeeded."""
+        job = "jobs/" + self.call("POST", "queues/compress/jobs", file)[1]["id"]
+        until("the job succeeds", lambda: self.call("GET", job)[1]["status"] == "SUCCEEDED")
+        return job
+
+    def await_deletion(self, file):
+        blob = self.folder / "data/grapevine-files" / hashlib.sha256(file).hexdigest()
+        until("the file is deleted", lambda: not blob.exists())
+
+    def await_retention(self):
+        """Waits for a whole pass. Each pass begins by releasing the uploads that a job has taken over."""
+        uploads = ["sqlite3", self.folder / "data/grapevine.db", "SELECT 1 FROM file_uses WHERE role = 'UPLOAD'"]
+        for file in os.urandom(10), os.urandom(10):
+            assert self.call("PUT", f"files/{hashlib.sha256(file).hexdigest()}", file)[0] == 204
+            self.compress(file)
+            until("the upload is released", lambda: not subprocess.check_output(uploads))
+
+
+@pytest.mark.skipif(not all(map(shutil.which, ["sqlite3", "rsync"])), reason="This test needs sqlite3 and rsync.")
+def test_backup_restores_the_files_of_jobs_that_were_deleted_while_it_ran(tmp_path):
+    with PeerWithFiles(tmp_path / "original") as peer:
+        peer.await_ready()
+        jobs = {peer.compress(file): file for file in map(os.urandom, [2_000, 300_000, 3_000_000])}
+        # A job pins its files for some seconds after its end. Those pins are gone once a later file could be deleted.
+        peer.call("DELETE", peer.compress(b"later"))
+        peer.await_deletion(b"later")
+
+        # The script pauses at the worst moment, when it has copied the database but no file.
+        script = 'sqlite3() { command sqlite3 "$@"; echo copied; cat; }\n' + block("maintenance", "sqlite3")
+        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+        with subprocess.Popen(
+            ["sh", "-c", script], cwd=peer.folder, env=os.environ | {"HOME": str(tmp_path)}, **pipes
+        ) as backup:
+            assert backup.stdout.readline() == b"copied\n"
+            for job in jobs:
+                assert peer.call("DELETE", job)[0] == 204
+            peer.await_retention()
+            backup.stdin.close()
+            while backup.poll() is None:  # The blob of a refused upload appears and vanishes in spite of the mark.
+                assert peer.call("PUT", "files/" + "0" * 64, os.urandom(200_000))[0] == 400
+        assert backup.returncode == 0
+        for file in jobs.values():
+            peer.await_deletion(file)
+
+    assert all(len(blob.name) == 64 for blob in (tmp_path / "grapevine-backup/grapevine-files").iterdir())
+    restored = PeerWithFiles(tmp_path / "restored")
+    shutil.copytree(tmp_path / "grapevine-backup", restored.folder / "data")
+    with restored:
+        restored.await_ready()
+        for job, file in jobs.items():
+            assert restored.call("GET", f"{job}/payload", send=http.exchange) == (200, file)
+            assert gzip.decompress(restored.call("GET", f"{job}/result", send=http.exchange)[1]) == file

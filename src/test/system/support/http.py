@@ -20,14 +20,20 @@ def free_port():
             return port
 
 
-def call(port, method, path, body=None, headers=(), timeout=120):
-    """Returns the status and the JSON of the response. A relative path begins at /api/v1/."""
+def exchange(port, method, path, body=None, headers=(), timeout=120):
+    """Sends bytes or JSON, and returns the status and the bytes of the response. A relative path begins at /api/v1/."""
     path = path if path.startswith("/") else "/api/v1/" + path
-    content = None if body is None else json.dumps(body)
+    content = body if body is None or isinstance(body, bytes) else json.dumps(body)
     with contextlib.closing(HTTPConnection("127.0.0.1", port, timeout=timeout)) as connection:
         connection.request(method, path, content, {"Content-Type": "application/json", **dict(headers)})
         response = connection.getresponse()
-        return response.status, json.loads(response.read() or "{}")
+        return response.status, response.read()
+
+
+def call(port, method, path, body=None, headers=(), timeout=120):
+    """Like `exchange`, but returns the status and the JSON of the response."""
+    status, answer = exchange(port, method, path, body, headers, timeout)
+    return status, json.loads(answer or "{}")
 
 
 class Server(ThreadingHTTPServer):

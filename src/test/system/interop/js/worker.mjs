@@ -23,6 +23,7 @@ const TYPE = 'shout'
 const MAX_FRAME = 131_072
 const MAX_SHARED_CONTENT = 65_536
 const MAX_PAYLOAD = 1_000_000
+const FILES = '/grapevine/1/files'
 const SLOTS = 4
 const SLOT_TIME_MS = 3_000
 const RESERVATION = randomBytes(6).readUIntBE(0, 6)
@@ -32,13 +33,13 @@ let free = SLOTS
 /** No attempt may run twice. */
 const accepted = new Set()
 
-/** The results that wait for a side stream, by their attempt. */
-const largeResults = new Map()
+/** The large results that their requesters may fetch, by their ticket. */
+const tickets = new Map()
 
 const messages = new protobuf.Root()
 messages.resolvePath = (_, path) => fileURLToPath(new URL('../../../../peer/src/main/proto/' + path, import.meta.url))
-await messages.load(['bid', 'offer', 'receipt', 'work'].map((name) => `grapevine/v1/${name}.proto`))
-const [BidFrame, Offer, Receipt, WorkFrame] = ['BidFrame', 'Offer', 'Receipt', 'WorkFrame'].map((name) => messages.lookupType('grapevine.v1.' + name))
+await messages.load(['bid', 'files', 'offer', 'receipt', 'work'].map((name) => `grapevine/v1/${name}.proto`))
+const [BidFrame, FileRequest, Offer, Receipt, WorkFrame] = ['BidFrame', 'FileRequest', 'Offer', 'Receipt', 'WorkFrame'].map((name) => messages.lookupType('grapevine.v1.' + name))
 
 const privateKey = await generateKeyPair('Ed25519')
 const host = await createLibp2p({
@@ -53,7 +54,7 @@ const self = host.peerId.toMultihash().bytes
 
 const readBytes = async (bytes, count) => count === 0 ? new Uint8Array() : (await bytes.read({ bytes: count })).subarray()
 
-async function read (bytes) {
+async function read (bytes, type) {
   let length = 0
   for (let shift = 0, more = true; more; shift += 7) {
     const octet = (await readBytes(bytes, 1))[0]
@@ -61,10 +62,38 @@ async function read (bytes) {
     more = octet > 127
     if (length > MAX_FRAME || shift > 14) throw new Error('the frame is too long')
   }
-  return WorkFrame.decode(await readBytes(bytes, length))
+  return type.decode(await readBytes(bytes, length))
 }
 
 const write = (bytes, type, message) => bytes.write(type.encodeDelimited(type.fromObject(message)).finish())
+
+const sha256 = (bytes) => createHash('sha256').update(bytes).digest()
+
+/** The manifest of a body without files. */
+function manifestOf (body) {
+  const manifest = Buffer.concat([Buffer.alloc(8), sha256(''), Buffer.alloc(8), sha256(body), Buffer.alloc(8)])
+  manifest.writeBigUInt64BE(BigInt(body.length), 40)
+  return manifest
+}
+
+/** Fetches a payload without files, whose size and digest are those in its award. */
+async function fetchPayload (requester, ticket, award) {
+  const stream = await host.dialProtocol(requester, FILES)
+  const bytes = byteStream(stream)
+  await write(bytes, FileRequest, { ticket, blobs: [{ digest: award.payloadDigest }] })
+  const body = await readBytes(bytes, Number(award.payloadSize))
+  await stream.close()
+  return body
+}
+
+async function serveResult (stream, { remotePeer }) {
+  const bytes = byteStream(stream)
+  const { ticket, blobs: [wanted] } = await read(bytes, FileRequest)
+  const kept = tickets.get(Number(ticket))
+  if (!kept?.requester.equals(remotePeer) || !sha256(kept.result).equals(wanted.digest)) throw new Error('the ticket is not for this blob')
+  await bytes.write(kept.result.subarray(Number(wanted.offset)))
+  await stream.close()
+}
 
 function isSampled (offer) {
   const wrap = (value) => BigInt.asUintN(64, value)
@@ -93,7 +122,7 @@ async function receipt (award, requester, result, nanos) {
     attempt: award.attempt,
     requester: requester.toMultihash().bytes,
     worker: self,
-    resultDigest: createHmac('sha256', award.digestKey).update(result).digest(),
+    resultDigest: createHmac('sha256', award.digestKey).update(sha256(result)).digest(),
     runTimeNs: nanos,
     payloadSize: Number(award.payloadSize),
     resultSize: result.length
@@ -122,14 +151,12 @@ async function serve (stream, { remotePeer }) {
   /** The awards that have a slot and wait for their payload, by their channel. */
   const awards = new Map()
 
+  /** The tickets of the unacknowledged results, by their channel. */
+  const issued = new Map()
+
   async function answer (channel, award) {
     const attempt = attemptOf(award)
-    const kept = largeResults.get(attempt)
-    if (kept?.requester.equals(remotePeer)) {
-      largeResults.delete(attempt)
-      await send(channel, { confirmation: { hasPayload: true } })
-      await deliver(channel, award, kept)
-    } else if (accepted.has(attempt)) {
+    if (accepted.has(attempt)) {
       await send(channel, { decline: { reason: 'DECLINE_REASON_ALREADY_ENDED' } })
     } else if (Number(award.reservation) !== RESERVATION || Number(award.payloadSize) > MAX_PAYLOAD) {
       await send(channel, { decline: { reason: 'DECLINE_REASON_NO_BID' } })
@@ -145,40 +172,51 @@ async function serve (stream, { remotePeer }) {
 
   async function deliver (channel, award, done) {
     const { result, mediaType, nanos } = done
-    if (result.length > MAX_SHARED_CONTENT && !award.sideStream) {
-      largeResults.set(attemptOf(award), { ...done, requester: remotePeer })
-      return send(channel, { largeResult: { nextAwardMs: SLOT_TIME_MS } })
+    const ticket = result.length > MAX_SHARED_CONTENT ? randomBytes(6).readUIntBE(0, 6) + 1 : 0
+    const content = ticket ? manifestOf(result) : result
+    if (ticket) {
+      tickets.set(ticket, { result, requester: remotePeer })
+      issued.set(channel, ticket)
     }
-    await send(channel, { result: { mediaType, size: result.length, nextAwardMs: SLOT_TIME_MS } }, await receipt(award, remotePeer, result, nanos))
-    if (result.length > 0) await bytes.write(result)
+    await send(channel, { result: { mediaType, size: content.length, ticket, nextAwardMs: SLOT_TIME_MS } }, await receipt(award, remotePeer, result, nanos))
+    if (content.length > 0) await bytes.write(content)
   }
 
   async function receive (part) {
     const channel = String(part.channel)
     const size = Number(part.payload?.size ?? 0)
-    if (size > MAX_PAYLOAD) throw new Error('the payload is too large')
+    if (size > MAX_SHARED_CONTENT) throw new Error('the payload is too large')
     // The bytes follow the frame even if their award was declined.
-    const input = await readBytes(bytes, size)
+    const content = await readBytes(bytes, size)
     const award = awards.get(channel)
     if (awards.delete(channel)) free++
+    tickets.delete(issued.get(channel))
+    issued.delete(channel)
     if (part.award) {
       await answer(channel, part.award)
     } else if (part.payload && award) {
-      if (!createHash('sha256').update(input).digest().equals(award.payloadDigest)) throw new Error('the payload is not the one in the award')
+      const isManifest = Number(part.payload.ticket) !== 0
+      if (isManifest && Buffer.from(content).readBigUInt64BE(0) > 0) {
+        return send(channel, { failure: { failure: { code: 'FAILURE_CODE_WORK_FAILED', detail: 'This worker takes no files.' } } })
+      }
+      const input = isManifest ? await fetchPayload(remotePeer, part.payload.ticket, award) : content
+      if (!sha256(input).equals(award.payloadDigest)) throw new Error('the payload is not the one in the award')
       await deliver(channel, award, shout(input, part.payload.mediaType))
     }
   }
 
   try {
     while (true) {
-      for (const part of (await read(bytes)).parts) await receive(part)
+      for (const part of (await read(bytes, WorkFrame)).parts) await receive(part)
     }
   } finally {
     free += awards.size
+    issued.forEach((ticket) => tickets.delete(ticket))
   }
 }
 
 await host.handle('/grapevine/1/work', (stream, connection) => serve(stream, connection).catch((error) => stream.abort(error)))
+await host.handle(FILES, (stream, connection) => serveResult(stream, connection).catch((error) => stream.abort(error)))
 host.services.pubsub.addEventListener('message', ({ detail }) => {
   const offer = Offer.decode(detail.data)
   if (Buffer.from(offer.requester).equals(detail.from.toMultihash().bytes)) bid(offer).catch((error) => console.error(error))

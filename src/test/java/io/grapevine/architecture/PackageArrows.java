@@ -31,6 +31,9 @@ class PackageArrows {
   /** The interface of work types, without the packages below it. */
   private static final String WORK = BASE + "work";
 
+  /** Spring's helpers for files and lazy values, which need no application context. */
+  private static final String SPRING_UTILITIES = "org.springframework.util";
+
   private static final String[] BUILT_IN_WORK = {named("llm"), named("scraper")};
 
   private static final String[] HTTP_WORK = {
@@ -140,6 +143,7 @@ class PackageArrows {
           "ledger",
           "libp2p.peer",
           "libp2p.identity",
+          SPRING_UTILITIES,
           "org.slf4j",
           "com.sun.management",
           "org.springframework.scheduling.support",
@@ -147,14 +151,14 @@ class PackageArrows {
           "com.fasterxml.jackson.annotation");
 
   @ArchTest
-  static final ArchRule coordinationHasJsonOnlyForHistoriesChildrenAndFingerprints =
+  static final ArchRule coordinationHasJsonOnlyForHistoriesChildrenFilesAndFingerprints =
       noClasses()
           .that()
           .resideInAPackage(named("coordination"))
           .and()
           .resideOutsideOfPackage(named("coordination.store"))
           .and()
-          .haveNameNotMatching(".*[.](ChildList|JobRequest|JoinedResults)([$].*)?")
+          .haveNameNotMatching(".*[.](ChildList|FilePlaces|JobRequest|JoinedResults)([$].*)?")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("..jackson..");
@@ -185,6 +189,7 @@ class PackageArrows {
               "com.google.protobuf",
               "tools.jackson",
               "org.apache.hc",
+              SPRING_UTILITIES,
               "org.slf4j"));
 
   @ArchTest
@@ -198,7 +203,7 @@ class PackageArrows {
           "libp2p.multiformats");
 
   @ArchTest
-  static final ArchRule interfaceOfWorkTypesSeesJob =
+  static final ArchRule interfaceOfWorkTypesSeesJobAndTheMachine =
       classes()
           .that()
           .resideInAPackage(WORK)
@@ -207,6 +212,7 @@ class PackageArrows {
           .resideInAnyPackage(
               WORK,
               named("job"),
+              named("coordination.machine"),
               named("libp2p.peer"),
               "java..",
               "tools.jackson..",
@@ -224,6 +230,7 @@ class PackageArrows {
           "libp2p.peer",
           "com.networknt",
           "tools.jackson",
+          SPRING_UTILITIES,
           "org.slf4j");
 
   @ArchTest static final ArchRule echoSeesTheInterface = only("work.echo", WORK, "job");
@@ -234,7 +241,11 @@ class PackageArrows {
           "work.http",
           with(
               HTTP_WORK,
-              "coordination.machine",
+              "coordination",
+              "org.apache.tomcat.util.http.fileupload",
+              "org.springframework.http",
+              "org.springframework.web.util",
+              SPRING_UTILITIES,
               "libp2p.peer",
               "libp2p.multiformats",
               "libp2p.resources"));
@@ -255,10 +266,10 @@ class PackageArrows {
           "work.command",
           WORK,
           "job",
-          "coordination.machine",
+          "coordination",
           "org.slf4j",
           "org.springframework.http",
-          "org.springframework.util");
+          SPRING_UTILITIES);
 
   @ArchTest
   static final ArchRule callbacksSeeTheirPortsAndTheHttpClient =
@@ -284,6 +295,7 @@ class PackageArrows {
           "org.postgresql",
           "com.fasterxml.jackson",
           "tools.jackson",
+          SPRING_UTILITIES,
           "org.slf4j");
 
   @ArchTest
@@ -307,13 +319,15 @@ class PackageArrows {
               named("observability"),
               named("storage"),
               named("work.command"),
+              named("work.http"),
               named("starter"),
               named("dashboard"),
               named("service"))
           .and()
           .resideOutsideOfPackages(BUILT_IN_WORK)
           .and()
-          .doNotHaveSimpleName("Cron") // It uses Spring's parser as a library.
+          // These use Spring's parser or its utilities as a library.
+          .haveNameNotMatching(".*[.](Cron|FileFolder|OutgoingAttempt|RunContext)([$].*)?")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("org.springframework..");

@@ -36,7 +36,7 @@ class CopyPageIT extends PageFixture {
           application/geo+json             | "{}"
           application/pdf                  | new Uint8Array([0, 255, 200])
           application/pdf                  | new Uint8Array()
-          multipart/form-data;boundary=AbC | "--AbC--"
+          multipart/mixed;boundary=AbC     | "--AbC--"
           """)
   void copyOfADeadJobKeepsItsPayloadAndOptions(String mediaType, String body) {
     String query =

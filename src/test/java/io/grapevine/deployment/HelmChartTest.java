@@ -607,13 +607,13 @@ class HelmChartTest {
 
   @ParameterizedTest
   @CsvSource({
-    "requester.replicas=1, 1587MB/1190MB/595MB/198MB",
-    "requester.persistence.size=1G, 330MB/247MB/123MB/41MB",
-    "requester.persistence.size=200Mi, 40MB/30MB/15MB/5MB",
-    "requester.persistence.size=4Ti, 1677670MB/1258252MB/629126MB/209708MB",
-    "configuration.grapevine.jobs.max-waiting-size=3GB, /1190MB/595MB/198MB",
+    "requester.replicas=1, 1587MB/1190MB/396MB/198MB",
+    "requester.persistence.size=1G, 330MB/247MB/82MB/41MB",
+    "requester.persistence.size=200Mi, 40MB/30MB/10MB/5MB",
+    "requester.persistence.size=4Ti, 1677670MB/1258252MB/419417MB/209708MB",
+    "configuration.grapevine.jobs.max-waiting-size=3GB, /1190MB/396MB/198MB",
     "requester.configuration.grapevine.storage.maxKeptSize=1GB, 1587MB/1190MB//198MB",
-    "requester.extraEnv[0].name=GRAPEVINE_JOBS_MAX_CLIENT_WAITING_SIZE, 1587MB//595MB/198MB",
+    "requester.extraEnv[0].name=GRAPEVINE_JOBS_MAX_CLIENT_WAITING_SIZE, 1587MB//396MB/198MB",
     "requester.persistence.enabled=false, ///",
     "storage.url=jdbc:postgresql://db/jobs, ///",
     "requester.configuration.grapevine.storage.url=jdbc:postgresql://db/jobs, ///",

@@ -104,6 +104,29 @@ class AnyPeerAnswersIT {
   }
 
   @Test
+  void fileOfAnotherPeersJobIsServedWithItsNameAndRanges() throws Exception {
+    String form =
+        "--b\r\nContent-Disposition: form-data; name=a; filename=\"a b.txt\"\r\n\r\nhello\r\n--b--";
+    HttpRequest submission =
+        to(requester, "/api/v1/queues/echo/jobs")
+            .headers("Content-Type", "multipart/form-data;boundary=b", "Prefer", "wait=20")
+            .POST(BodyPublishers.ofString(form))
+            .build();
+    String id =
+        JSON.readTree(client.send(submission, BodyHandlers.ofString()).body())
+            .path("id")
+            .asString();
+
+    HttpResponse<String> result = send(other, "/api/v1/jobs/" + id + "/result", "GET");
+    String link = JSON.readTree(result.body()).at("/files/0/url").asString();
+    var tail =
+        client.send(to(other, link).header("Range", "bytes=3-").build(), BodyHandlers.ofString());
+
+    assertThat(tail.body()).isEqualTo("lo");
+    assertThat(tail.headers().firstValue("Content-Disposition").orElse("")).contains("a%20b.txt");
+  }
+
+  @Test
   void resultsOfAnotherPeersBatchAreStreamedToTheirEnd() throws Exception {
     HttpResponse<String> submitted =
         client.send(

@@ -111,7 +111,7 @@ class RemoteWorkIT {
   @ParameterizedTest
   @CsvSource({
     "application/x-www-form-urlencoded, 1,",
-    "'multipart/form-data; boundary=\"a b\"', 1,",
+    "'multipart/mixed; boundary=\"a b\"', 1,",
     "text/plain, 1,",
     "application/pdf, 0,",
     "application/pdf, 20000,",

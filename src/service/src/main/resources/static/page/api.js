@@ -87,7 +87,7 @@ export async function getText(path, signal) {
   return (await getBlob(path, {}, signal)).text();
 }
 
-/** The first bytes of a payload or a result as text, with its media type and its whole size. */
+/** The first bytes of a payload or a result as text, with its media type, its whole size, and the header that names a file. */
 export async function getBeginning(path, signal, most) {
   const read = range => send('GET', path, { signal, headers: { Accept: '*/*', ...range } });
   // Empty content has no range to send.
@@ -95,7 +95,8 @@ export async function getBeginning(path, signal, most) {
   const mediaType = response.headers.get('Content-Type');
   const data = await response.arrayBuffer();
   const size = Number(response.headers.get('Content-Range')?.split('/')[1] ?? data.byteLength);
-  return { mediaType, size, text: decoderFor(mediaType).decode(data) };
+  const disposition = /.*filename.*/.exec(response.headers.get('Content-Disposition'))?.[0];
+  return { mediaType, size, disposition, text: decoderFor(mediaType).decode(data) };
 }
 
 /** The decoder for the charset of a media type; UTF-8 if it names none that the browser knows. */

@@ -103,7 +103,10 @@ function results(path, lines) {
   ];
 }
 
-function columns({ result, mediaType, base64 }) {
+function columns({ result, mediaType, base64, job }) {
+  if (job) {
+    return { result: `See job ${job}` };
+  }
   if (mediaType) {
     const text = () => decoderFor(mediaType).decode(Uint8Array.from(atob(base64.slice(0, 4000)), letter => letter.charCodeAt(0)));
     return { result: mediaType.startsWith('text/') ? text() : mediaType };

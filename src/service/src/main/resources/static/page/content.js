@@ -28,12 +28,15 @@ const isText = mediaType => /^text\/|(jsonl?|[/+]xml)$/.test(essence(mediaType))
 
 export const isJson = mediaType => /[/+]json$/.test(essence(mediaType));
 
-/** Reads the "payload" or the "result" of a job. The member "json" is its text, if that is JSON and complete. */
+/** Whether the peer has answered with the JSON of a value and the list of its files. */
+export const hasFiles = mediaType => essence(mediaType) === 'application/vnd.grapevine.files+json';
+
+/** Reads the "payload" or the "result" of a job. The member "json" is its text, if that is complete JSON without files. */
 export async function readStored(id, part, signal) {
   const path = `jobs/${encodeURIComponent(id)}/${part}`;
-  const { mediaType, size, text } = await getBeginning(path, signal, MAX_READ);
-  const json = isJson(mediaType) && size <= MAX_READ && parsed(text) !== undefined ? text : undefined;
-  return { id, part, path, mediaType, size, text, json };
+  const { mediaType, size, disposition, text } = await getBeginning(path, signal, MAX_READ);
+  const json = isJson(mediaType) && !hasFiles(mediaType) && !disposition && size <= MAX_READ && parsed(text) !== undefined ? text : undefined;
+  return { id, part, path, mediaType, size, disposition, text, json };
 }
 
 /** A preview of what "readStored" gives, if it is text or a raster image, and a button that saves all its bytes. */
@@ -46,7 +49,8 @@ export async function preview({ id, part, path, mediaType, size, text }, signal)
     isText(mediaType) && content(text, mediaType, part === 'payload'),
     h('p', { class: 'quiet' },
       downloadButton(`${part}-${id}${suffix(mediaType)}`, () => getBlob(path)),
-      ` ${bytes(size)}, ${essence(mediaType)}`, size > MAX_READ && isText(mediaType) && '. This is a preview.'),
+      ` ${bytes(size)}, ${essence(mediaType)}`, size > MAX_READ && isText(mediaType) && '. This is a preview.',
+      hasFiles(mediaType) && '. This lists the files, and does not contain them.'),
   ];
 }
 

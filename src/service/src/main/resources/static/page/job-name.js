@@ -1,7 +1,7 @@
 // Names of jobs. The list of jobs has no payloads, so the web UI asks for the beginning of each payload that it shows.
 
 import { getBeginning } from './api.js';
-import { isJson } from './content.js';
+import { hasFiles, isJson } from './content.js';
 import { h } from './dom.js';
 import { paced } from './updates.js';
 
@@ -54,7 +54,7 @@ const readSoon = paced(async () => {
 
 async function read(id) {
   const name = await getBeginning(`jobs/${encodeURIComponent(id)}/payload`, null, BEGINNING)
-    .then(({ mediaType, text }) => (isJson(mediaType) ? excerpt(text) : '')).catch(() => '');
+    .then(({ mediaType, text }) => (isJson(mediaType) && !hasFiles(mediaType) ? excerpt(text) : '')).catch(() => '');
   names.set(id, name);
   if (names.size > MAX_REMEMBERED) {
     names.delete(names.keys().next().value);

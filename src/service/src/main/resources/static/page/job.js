@@ -3,7 +3,7 @@
 import { call, follow, get } from './api.js';
 import { showAttempts } from './attempts.js';
 import { showChildren } from './children.js';
-import { preview, readStored } from './content.js';
+import { hasFiles, preview, readStored } from './content.js';
 import { announce, h, render } from './dom.js';
 import { clock, milliseconds, span, words } from './format.js';
 import { jobName, nameOf } from './job-name.js';
@@ -85,7 +85,8 @@ export async function show({ element, id, signal, may }) {
 
   /** The job names the media type also if the download does not, as for an unknown charset. */
   async function readResult() {
-    return preview({ ...await readStored(id, 'result', signal), mediaType: job.result.mediaType }, signal);
+    const stored = await readStored(id, 'result', signal);
+    return preview(hasFiles(stored.mediaType) ? stored : { ...stored, mediaType: job.result.mediaType }, signal);
   }
 
   /** An open job is followed, from its beginning: the entries have numbers, so that none counts twice. */

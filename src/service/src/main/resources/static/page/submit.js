@@ -1,7 +1,7 @@
 // A new job: the payload by a form, as JSON or as a file, and the options that few jobs need.
 
 import { call, get, getBlob, uniqueKey } from './api.js';
-import { essence, readStored } from './content.js';
+import { essence, hasFiles, readStored } from './content.js';
 import { h, render } from './dom.js';
 import { bytes, exactly, hash, indentedJson, milliseconds } from './format.js';
 import { network } from './network.js';
@@ -14,7 +14,7 @@ import { checkedJson, form, hasForm, skeleton } from './schema-form.js';
 const PENDING = 'application/vnd.grapevine.pending';
 
 /** The media types of payloads that a single job cannot be submitted with, such as the items of a batch. */
-const INTERNAL = /^application\/(x-ndjson|vnd\.grapevine\.)/;
+const INTERNAL = /^application\/(x-ndjson|vnd\.grapevine\.(?!fields|arguments))/;
 
 export async function show({ element, parameters, signal, may }) {
   if (!may('submit')) {
@@ -42,9 +42,9 @@ export async function show({ element, parameters, signal, may }) {
     button.disabled = true;
     render(failure);
     try {
-      const [path, content, mediaType] = isFile ? await payload.request(options.read()) : ['jobs', body(), 'application/json'];
+      const [path, content, mediaType, disposition] = isFile ? await payload.request(options.read()) : ['jobs', body(), 'application/json'];
       const identity = isFile ? [path, content.name, content.size, content.lastModified].join() : content;
-      const headers = { 'Idempotency-Key': key + hash(identity), 'Content-Type': mediaType };
+      const headers = { 'Idempotency-Key': key + hash(identity), 'Content-Type': mediaType, ...(disposition && { 'Content-Disposition': disposition }) };
       const job = await call('POST', path, { body: content, headers });
       if (job.duplicate && job.uniqueKey) {
         render(failure, h('p', { class: 'note warn', role: 'alert' }, 'No job was created, because ',
@@ -89,18 +89,20 @@ async function earlierJob(id, signal) {
   return { type: job.type, options, ...(isEditable ? { payload: stored.json } : { file: stored }) };
 }
 
-/** The field for a raw payload. "request" gives the path, the body and the media type of the call that submits it. */
+/** The field for a raw payload. "request" gives the path, the body, the media type and the disposition of the call that submits it. */
 function fileField(type, earlier) {
   const isKept = Boolean(earlier) && !INTERNAL.test(earlier.mediaType);
   const input = h('input', { id: 'file', type: 'file', required: !isKept });
   return {
     element: h('div', { class: 'field' }, h('label', { for: 'file' }, 'File'), input, isKept && h('span', { class: 'hint' },
-      `The copy keeps its input (${bytes(earlier.size)}, ${essence(earlier.mediaType)}) unless you choose a file.`)),
+      `The copy keeps its input (${bytes(earlier.size)}, ${essence(earlier.mediaType)}) unless you choose a file.`),
+    hasFiles(earlier?.mediaType) && h('span', { class: 'hint' }, 'The input is JSON with files, which this page cannot copy.')),
     async request(options) {
       const path = `queues/${encodeURIComponent(type)}/jobs?${optionsQuery(options)}`;
       const [file] = input.files;
-      // The type of a blob is in lower case, which would break the boundary of a multipart form.
-      return file ? [path, file, file.type || 'application/octet-stream'] : [path, await getBlob(earlier.path), earlier.mediaType];
+      // The type of a blob is in lower case, which would change the parameters of a media type.
+      return file ? [path, file, file.type || 'application/octet-stream']
+        : [path, await getBlob(earlier.path), earlier.mediaType, earlier.disposition];
     },
     mark: () => false,
   };

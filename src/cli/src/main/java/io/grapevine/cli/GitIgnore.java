@@ -19,7 +19,8 @@ final class GitIgnore {
       /grapevine.db*
       /address
       /address.token
-      /commands/type-*
+      /grapevine-files
+      /grapevine-spool*
       /failed-join
       /paused-until
       """;

@@ -108,11 +108,17 @@ abstract class InspectCommand implements Callable<Integer> {
       job.path("labels")
           .forEachEntry((name, value) -> field("Label", name + "=" + value.asString("")));
       if (job.hasNonNull("result")) {
+        JsonNode result = job.path("result");
         field(
             "Result",
-            text(job.path("result"), "size")
-                + " bytes of "
-                + text(job.path("result"), "mediaType"));
+            "%s bytes of %s%s%s"
+                .formatted(
+                    text(result, "size"),
+                    text(result, "mediaType"),
+                    result.at("/files/0/place").asString("").isEmpty() ? "" : " with files",
+                    result.path("gone").asBoolean(false)
+                        ? ", of which some or all have been deleted"
+                        : ""));
       }
       printAttempts(job.path("attempts"));
       if (job.path("outcomeOnly").asBoolean(false)) {

@@ -240,7 +240,8 @@ final class PeerClient {
     }
     String detail = problem.path("detail").asString(problem.path("title").asString(""));
     boolean explainsItself =
-        (status == 400 || status == 404 || status == 422 || status == 409) && !detail.isEmpty();
+        (status == 400 || status == 404 || status == 422 || status == 409 || status == 410)
+            && !detail.isEmpty();
     return explainsItself
         ? detail
         : "The peer at %s answered with status %s. %s".formatted(target.url(), status, detail);

@@ -6,17 +6,17 @@ import io.grapevine.job.WorkType;
 import io.grapevine.job.data.JsonText;
 import java.io.IOException;
 import java.net.URLConnection;
+import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -70,11 +70,12 @@ final class SubmitCommand implements Callable<Integer> {
       return ExitCode.USAGE;
     }
     var body = isFile ? BodyPublishers.ofFile(file()) : BodyPublishers.ofString(payload);
-    String mediaType = isFile ? mediaTypeOfFile() : Content.JSON;
     JsonNode job =
         peer.call(
             "/queues/" + type + "/jobs?" + PeerClient.query(options),
-            request -> request.header("Content-Type", mediaType).POST(body));
+            request ->
+                (isFile ? describeFile(request) : request.header("Content-Type", Content.JSON))
+                    .POST(body));
     JobId id =
         JobId.parse(job.path("id").asString(""))
             .orElseThrow(
@@ -117,17 +118,16 @@ final class SubmitCommand implements Callable<Integer> {
     }
   }
 
-  /**
-   * The suffix travels as a parameter, since many have no media type. A JSON file is a JSON
-   * payload.
-   */
-  private String mediaTypeOfFile() {
-    String guess =
-        Objects.requireNonNullElse(
-            URLConnection.guessContentTypeFromName(payload), "application/octet-stream");
-    Matcher suffix = Pattern.compile("(\\.\\p{Alnum}[\\w+-]{0,15}){1,2}$").matcher(payload);
-    return suffix.find() && !suffix.group().matches(".*\\.(json|pdf|png|jpg|txt)")
-        ? guess + ";suffix=" + suffix.group()
-        : guess;
+  /** A JSON file is a JSON payload. Any other one travels as a file, and keeps its name. */
+  private HttpRequest.Builder describeFile(HttpRequest.Builder request) {
+    String name = file().toFile().getName();
+    String mediaType =
+        Objects.requireNonNullElse(URLConnection.guessContentTypeFromName(name), Content.BINARY);
+    if (!mediaType.equals(Content.JSON)) {
+      String encoded =
+          HexFormat.of().withPrefix("%").formatHex(name.getBytes(StandardCharsets.UTF_8));
+      request.header("Content-Disposition", "attachment; filename*=UTF-8''" + encoded);
+    }
+    return request.header("Content-Type", mediaType);
   }
 }

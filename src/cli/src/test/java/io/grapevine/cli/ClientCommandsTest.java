@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.net.URLDecoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -38,6 +39,7 @@ class ClientCommandsTest {
   private final List<String> calls = new CopyOnWriteArrayList<>();
   private final List<String> credentials = new CopyOnWriteArrayList<>();
   private final List<String> mediaTypes = new CopyOnWriteArrayList<>();
+  private final List<String> dispositions = new CopyOnWriteArrayList<>();
   private final List<String> requestBodies = new CopyOnWriteArrayList<>();
   private final Path home;
   private final FakeTerminal user;
@@ -291,19 +293,36 @@ class ClientCommandsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "a.blend, application/octet-stream;suffix=.blend",
-    "a.tar.gz, application/gzip;suffix=.tar.gz",
-    "a.v2.json, application/json",
-    "a.pdf, application/pdf",
-    "a, application/octet-stream"
+    "a.blend, application/octet-stream, true",
+    "a.tar.gz, application/gzip, true",
+    "a.v2.json, application/json, false",
+    "a+*.pdf, application/pdf, true",
+    "a, application/octet-stream, true"
   })
-  void submitSendsAnUnusualSuffixWithTheMediaType(String name, String mediaType) throws Exception {
+  void submitSendsTheNameOfAFileUnlessItIsJson(String name, String mediaType, boolean isNamed)
+      throws Exception {
     answer(202, Map.of("id", JOB));
     Files.writeString(home.resolve(name), "1");
 
     assertThat(run("submit x @" + name)).isZero();
 
     assertThat(mediaTypes).containsExactly(mediaType);
+    assertThat(dispositions)
+        .map(it -> URLDecoder.decode(it, UTF_8))
+        .isEqualTo(isNamed ? List.of("attachment; filename*=UTF-8''" + name) : List.of());
+  }
+
+  @Test
+  void showSaysThatTheFilesOfAResultAreGone() {
+    var files = List.of(Map.of("place", "/0"));
+    answer(
+        200,
+        Map.of(
+            "result",
+            Map.of("size", 9, "mediaType", "application/json", "files", files, "gone", true)));
+
+    assertThat(run("show " + JOB)).isZero();
+    assertThat(user.out()).contains("9 bytes of application/json with files", "deleted");
   }
 
   @ParameterizedTest
@@ -426,6 +445,8 @@ class ClientCommandsTest {
           calls.add(exchange.getRequestMethod() + " " + exchange.getRequestURI());
           credentials.add(String.valueOf(exchange.getRequestHeaders().getFirst("Authorization")));
           mediaTypes.add(String.valueOf(exchange.getRequestHeaders().getFirst("Content-Type")));
+          dispositions.addAll(
+              exchange.getRequestHeaders().getOrDefault("Content-Disposition", List.of()));
           requestBodies.add(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
           Object body = bodies.apply(exchange.getRequestURI());
           byte[] bytes =

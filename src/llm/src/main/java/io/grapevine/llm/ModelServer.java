@@ -74,7 +74,7 @@ final class ModelServer {
     if (!response.content().isJson()) {
       throw WorkFailedException.retryable("the model server sent no JSON");
     }
-    return response.isWritten() ? WorkResult.WRITTEN : new WorkResult(response.content());
+    return new WorkResult(response.content());
   }
 
   private static WorkFailedException failure(EndpointResponse response) {

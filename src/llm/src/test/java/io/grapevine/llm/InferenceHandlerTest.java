@@ -312,8 +312,10 @@ class InferenceHandlerTest {
     String answer = "{\"data\":[%s1]}".formatted("0.5,".repeat(500_000));
     server.json(CHAT, answer);
     TestContext job = chat();
-    assertThat(handler(server).run(job)).isSameAs(WorkResult.WRITTEN);
-    assertThat(job.written().toString(UTF_8)).isEqualTo(answer);
+    var result = handler(server).run(job).content().bytes();
+
+    assertThat(result.heapSize()).isZero();
+    assertThat(result.text()).isEqualTo(answer);
   }
 
   @Test

@@ -5,22 +5,31 @@ import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.CommonMembers;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
+import io.grapevine.job.FileEntry;
+import io.grapevine.job.FileList;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.DurationText;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
+import io.grapevine.limits.BoundedMap;
 import io.grapevine.limits.Comparables;
+import io.grapevine.limits.HeapBudget;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -45,11 +54,23 @@ import tools.jackson.databind.json.JsonMapper;
  * {"type":"sum","last":true,"payload":{"unit":"words"},"resultsIn":"counts"}
  * </pre>
  *
+ * <p>The list has the files of all its children, each once. An entry names them by their indexes,
+ * as in <code>{"payload":{"video":null},"files":{"/video":0}}</code>.
+ *
  * <p>In the other formats of a batch, each line is the payload of an item.
  */
 public final class ChildList {
   /** The longest item of a batch, in bytes. */
   public static final int MAX_ITEM_SIZE = 1 << 20;
+
+  /** The most files of one entry. A last step gets those of the results in addition. */
+  private static final int MAX_CHILD_FILES = 10_000;
+
+  /** The same for all entries together. */
+  private static final int MAX_ALL_FILES = 500_000;
+
+  /** The files of the list are read in blocks of this many, and as many blocks are kept. */
+  private static final int BLOCK = 32;
 
   private static final int MAX_LINE_SIZE = MAX_ITEM_SIZE + (64 << 10);
 
@@ -67,6 +88,12 @@ public final class ChildList {
   private final InputStream in;
   private final byte @Nullable [] common;
   private long offset;
+  private int allFiles;
+
+  /** Where each block begins in the text of the files; empty until a file is needed. */
+  private final List<Long> blockStarts = new ArrayList<>();
+
+  private final Map<Integer, List<FileEntry>> blocks = new BoundedMap<>(BLOCK);
 
   /** These are all that a handler may say, so it can never name another job, a key or a webhook. */
   private record Line(
@@ -74,6 +101,7 @@ public final class ChildList {
       @Nullable JsonNode payload,
       @Nullable String mediaType,
       @Nullable Long size,
+      @Nullable Map<String, Integer> files,
       @Nullable Boolean last,
       @Nullable String resultsIn,
       @Nullable String timeout,
@@ -137,6 +165,10 @@ public final class ChildList {
     } catch (UnrecognizedPropertyException unknown) {
       throw new MalformedListException(
           "has the member %s, which a child cannot have".formatted(unknown.getPropertyName()));
+    } catch (HeapBudget.NoMemoryException busy) {
+      throw busy;
+    } catch (UncheckedIOException unreadable) {
+      throw unreadable.getCause();
     } catch (RuntimeException wrong) {
       throw new MalformedListException(
           "is malformed: "
@@ -169,12 +201,61 @@ public final class ChildList {
   }
 
   private Content payload(Line entry) throws IOException {
+    Content body = body(entry);
+    if (entry.files() == null || entry.files().isEmpty()) {
+      return body;
+    }
+    allFiles += entry.files().size();
+    if (entry.files().size() > MAX_CHILD_FILES || allFiles > MAX_ALL_FILES) {
+      throw new MalformedListException(
+          "has more than %s files, or %s with the entries before it"
+              .formatted(MAX_CHILD_FILES, MAX_ALL_FILES));
+    }
+    List<FileEntry> files = new ArrayList<>();
+    for (Map.Entry<String, Integer> file : entry.files().entrySet()) {
+      files.add(file(file.getValue()).at(file.getKey()));
+    }
+    Content payload = Content.of(body.mediaType(), body.body(), FileList.of(files));
+    FilePlaces.check(payload);
+    return payload;
+  }
+
+  private FileEntry file(int index) throws IOException {
+    if (blockStarts.isEmpty()) {
+      findBlocks();
+    }
+    List<FileEntry> block =
+        index < 0 || index / BLOCK >= blockStarts.size()
+            ? List.of()
+            : blocks.computeIfAbsent(
+                index / BLOCK,
+                it -> list.files().streamFrom(blockStarts.get(it)).limit(BLOCK).toList());
+    if (Math.floorMod(index, BLOCK) >= block.size()) {
+      throw new MalformedListException("names the file %s, which its list lacks".formatted(index));
+    }
+    return block.get(index % BLOCK);
+  }
+
+  private void findBlocks() throws IOException {
+    Bytes text = list.files().text().bytes();
+    blockStarts.add(0L);
+    for (long position = 0, lines = 0; position < text.size(); ) {
+      for (byte next : text.pieceAt(position)) {
+        position++;
+        if (next == '\n' && ++lines % BLOCK == 0) {
+          blockStarts.add(position);
+        }
+      }
+    }
+  }
+
+  private Content body(Line entry) throws IOException {
     if (entry.size() == null) {
       return Content.of(Content.JSON, JSON.writeValueAsBytes(entry.payload()));
     }
     long size = entry.size();
-    String mediaType = Objects.requireNonNullElse(entry.mediaType(), "application/octet-stream");
-    if (size < 0 || size > list.size() - offset || !mediaType.matches("[ -~]+")) {
+    String mediaType = Objects.requireNonNullElse(entry.mediaType(), Content.BINARY);
+    if (size < 0 || size > list.bytes().size() - offset || !mediaType.matches("[ -~]+")) {
       throw new MalformedListException("has a wrong size or mediaType");
     }
     Bytes bytes = list.bytes().slice(offset, offset + size);
@@ -184,7 +265,7 @@ public final class ChildList {
       bytes = Bytes.wrap(in.readNBytes((int) size));
       offset += size;
     }
-    Content payload = Content.of(ListTypes.plainMediaType(mediaType), bytes, () -> {});
+    Content payload = Content.of(ListTypes.plainMediaType(mediaType), Blob.of(bytes));
     if (payload.isJson() && !JoinedResults.isWellFormed(bytes)) {
       throw new MalformedListException("has a payload that is not the JSON that it claims to be");
     }
@@ -234,21 +315,40 @@ public final class ChildList {
             .toList();
   }
 
-  /**
-   * Appends an entry to a list, such as the {@linkplain io.grapevine.work.WorkContext#output
-   * output} of a handler.
-   */
-  public static void write(Child child, OutputStream list) throws IOException {
+  /** Makes a list on the heap. The files stay where they are. */
+  public static Content of(List<Child> children) {
+    ByteArrayOutputStream lines = new ByteArrayOutputStream();
+    List<FileEntry> files = new ArrayList<>();
+    Map<List<Object>, Integer> indexes = new HashMap<>();
+    for (Child child : children) {
+      Map<String, Integer> own = new LinkedHashMap<>();
+      for (FileEntry file : child.payload().files()) {
+        int index =
+            indexes.computeIfAbsent(
+                List.of(file.name(), file.mediaType(), file.blob().digest()), _ -> files.size());
+        if (index == files.size()) {
+          files.add(file.at("/" + index));
+        }
+        own.put(file.place(), index);
+      }
+      write(child, own, lines);
+    }
+    return Content.of(ListTypes.CHILDREN, Blob.of(lines.toByteArray()), FileList.of(files));
+  }
+
+  private static void write(Child child, Map<String, Integer> files, ByteArrayOutputStream list) {
+    Bytes body = child.payload().body().bytes();
     JobOptions options = child.options();
     BackoffPolicy backoff = options.backoff();
     Requirements needs = options.requirements();
-    list.write(
+    list.writeBytes(
         JSON.writeValueAsBytes(
             new Line(
                 child.type().name(),
                 null,
-                child.payload().mediaType(),
-                child.payload().size(),
+                child.payload().files().isLone() ? null : child.payload().mediaType(),
+                body.size(),
+                files.isEmpty() ? null : files,
                 child.isLast(),
                 child.resultsIn(),
                 Objects.toString(options.timeout(), null),
@@ -261,7 +361,7 @@ public final class ChildList {
                 options.delivery(),
                 needs.isEmpty() ? null : new Needs(needs(needs.hard()), needs(needs.soft())))));
     list.write('\n');
-    child.payload().bytes().stream().transferTo(list);
+    list.writeBytes(body.array());
     list.write('\n');
   }
 

@@ -7,6 +7,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Quarantine;
 import io.grapevine.job.WaitReason;
+import io.grapevine.job.data.Blob;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -31,6 +32,13 @@ public interface CoordinationService {
    *     of the first one covers them all
    */
   BulkSubmission submitAll(List<JobRequest> requests);
+
+  /**
+   * Stores a file, to which the client's jobs may refer for an hour. Waits for the store.
+   *
+   * @return why it is refused; empty if it is stored
+   */
+  Optional<Submission> upload(String client, Blob file);
 
   /** What a job waits for; empty if it has a worker, or is not an unfinished job of this peer. */
   Optional<WaitReason> waitReason(JobId id);

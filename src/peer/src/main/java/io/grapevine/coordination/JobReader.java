@@ -30,6 +30,9 @@ public interface JobReader {
   /** The children of jobs and batches. */
   JobTrees trees();
 
+  /** The files of jobs and clients. */
+  JobFiles files();
+
   /** The logs of the attempts. */
   JobLogs logs();
 

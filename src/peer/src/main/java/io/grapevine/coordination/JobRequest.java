@@ -89,7 +89,7 @@ public record JobRequest(
     if (options.retryOf() != null) {
       // All clients share this key, so a job is retried only once. It cannot collide with a
       // client's own key, because those begin with a digit.
-      return Optional.of(new JobStore.Key("retry " + options.retryOf(), payload.digest()));
+      return Optional.of(new JobStore.Key("retry " + options.retryOf(), payload.fingerprint()));
     }
     return Optional.ofNullable(idempotencyKey)
         // The length prefix keeps different pairs of client and key from colliding.
@@ -107,6 +107,6 @@ public record JobRequest(
     present.properties().removeIf(it -> it.getValue().equals(DEFAULT_OPTIONS.get(it.getKey())));
     return Digest.of(
         CANONICAL.writeValueAsBytes(
-            List.of(type.name(), payload.mediaType(), payload.digest().hex(), present)));
+            List.of(type.name(), payload.mediaType(), payload.fingerprint().hex(), present)));
   }
 }

@@ -35,13 +35,13 @@ public interface JobStore extends JobReader, AutoCloseable {
   int MAX_HISTORY = 1_000;
 
   /**
-   * Stores a large payload ahead of its job, so that writing it does not delay {@link #admit}. This
-   * method blocks on the disk. The payload is deleted after some minutes if no job refers to it.
+   * Stores the blobs of a payload, which has to happen before its job is admitted or enqueued. This
+   * method blocks on the disk. They are deleted again unless the job follows soon.
    *
    * @return the stored content, to be used as the job's payload
    * @throws StoreAccessException if it cannot be stored
    */
-  Content keep(Content payload);
+  Content keep(JobId job, Content payload);
 
   /**
    * Adds a new job as claimed by this requester, unless the idempotency key was used before. Never

@@ -2,15 +2,16 @@ package io.grapevine.coordination;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.machine.Spool;
+import io.grapevine.coordination.machine.BlobWriter;
+import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.job.Content;
+import io.grapevine.job.FileEntry;
+import io.grapevine.job.FileList;
+import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.JsonText;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.net.URLEncoder;
 import java.nio.charset.CharacterCodingException;
-import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
@@ -18,40 +19,39 @@ import tools.jackson.core.JsonToken;
 import tools.jackson.core.exc.JacksonIOException;
 
 /**
- * Writes the results of a parent's children, in order, as one content. It is spooled, so it may
- * have any size.
+ * Writes the results of a parent's children, in order, as one array of any size. Their bodies are
+ * streamed, and of their files only the entries are copied. A result that is not JSON becomes a
+ * file.
  *
- * <p>If all results are JSON, it is an array of them. Otherwise it is a form, by the convention of
- * the clients: the part {@code $} has the array with null in the place of each other result, and
- * these follow as parts that are named by their index. If the last step has further arguments, the
- * array is one member of that object, as in {@code {"texts":[…],"lang":"eng"}}. Arguments that are
- * a form themselves become the part {@code $arguments}. Not thread-safe.
+ * <p>If the last step has further arguments, the array is one member of that object, as in {@code
+ * {"texts":[…],"lang":"eng"}}. Not thread-safe.
  */
 public final class JoinedResults implements AutoCloseable {
-  private final String boundary = UUID.randomUUID().toString();
-  private final Spool.Writer json;
-  private final Spool.Writer files;
+  private final FileFolder.Scope scope;
+  private final BlobWriter json;
+  private final BlobWriter lines;
+  private final FileList.Builder files;
   private final @Nullable String member;
   private int count;
 
   /**
    * @param member the name that the array gets among further arguments; absent if there are none
    */
-  public JoinedResults(Spool.Scope spool, @Nullable String member) throws IOException {
-    this.json = spool.writer();
-    this.files = spool.writer();
+  public JoinedResults(FileFolder.Scope scope, @Nullable String member) throws IOException {
+    this.scope = scope;
+    this.json = scope.writer();
+    this.lines = scope.writer();
+    this.files = new FileList.Builder(lines);
     this.member = member;
-    write(json, member == null ? "[" : "{" + JsonText.quoted(member) + ":[");
+    write(member == null ? "[" : "{" + JsonText.quoted(member) + ":[");
   }
 
   /**
-   * Whether a result can stand within other JSON. A worker could send {@code 1,2}, which would
-   * shift all later results.
+   * Whether the body of a result can stand within other JSON. A worker could send {@code 1,2},
+   * which would shift all later results.
    */
   public static boolean isValue(Content result) throws IOException {
-    return result.isJson()
-        && !result.mediaType().contains("suffix=")
-        && isWellFormed(result.bytes());
+    return result.isJson() && !result.files().isLone() && isWellFormed(result.bytes());
   }
 
   static boolean isWellFormed(Bytes text) throws IOException {
@@ -68,82 +68,70 @@ public final class JoinedResults implements AutoCloseable {
   }
 
   /**
-   * Whether a content can be the further arguments of a last step: a form, or a JSON object without
-   * leading space.
+   * Whether a content can be the further arguments of a last step: a JSON object without leading
+   * space.
    */
   public static boolean areArguments(Content content) throws IOException {
-    return content.isJson()
-        ? content.bytes().stream().read() == '{'
-        : content.mediaType().startsWith("multipart/form-data");
-  }
-
-  public void add(Content result) throws IOException {
-    write(json, count == 0 ? "" : ",");
-    if (isValue(result)) {
-      result.bytes().stream().transferTo(json);
-    } else {
-      write(json, "null");
-      addPart(
-          (member == null ? "" : URLEncoder.encode(member, UTF_8).replace("+", "%20") + "/")
-              + count,
-          result);
-    }
-    count++;
-  }
-
-  private void addPart(String name, Content content) throws IOException {
-    write(
-        files,
-        "\r\n--%s\r\nContent-Disposition: form-data; name=\"%s\"; filename=\"result\"\r\nContent-Type: %s\r\n\r\n"
-            .formatted(boundary, name, content.mediaType().replaceAll("[^ -~]", "")));
-    content.bytes().stream().transferTo(files);
+    return content.isJson() && content.body().bytes().stream().read() == '{';
   }
 
   /**
-   * Returns the whole, which lives as long as the spool's scope.
+   * Appends a result.
+   *
+   * @throws IllegalArgumentException if the results have more files than a value may have
+   */
+  public void add(Content result) throws IOException {
+    write(count == 0 ? "" : ",");
+    String place = (member == null ? "" : FileEntry.placeOf(member)) + "/" + count++;
+    if (isValue(result)) {
+      result.bytes().stream().transferTo(json);
+      addFiles(place, result);
+      return;
+    }
+    write("null");
+    if (result.files().isLone()) {
+      addFiles(place, result);
+    } else {
+      // A large body is in the store already, but a small one is only in its row.
+      Blob blob =
+          result.bytes().isLarge()
+              ? result.body()
+              : scope.writeFile(result.bytes().stream()::transferTo);
+      files.add(new FileEntry(place, FileEntry.NAMELESS, result.mediaType(), blob));
+    }
+  }
+
+  private void addFiles(String place, Content value) throws IOException {
+    for (FileEntry file : value.files()) {
+      files.add(file.at(place + file.place()));
+    }
+  }
+
+  /**
+   * Returns the whole, for the store that has the results. Only its new blobs are in the scope.
    *
    * @param arguments used only if the array is a member
    */
   public Content finish(Content arguments) throws IOException {
-    write(json, "]");
-    if (member != null && arguments.isJson()) {
+    write("]");
+    if (member != null) {
       try (JsonParser parser = JsonText.parser(arguments.bytes(), UTF_8)) {
         parser.nextToken();
-        write(json, parser.nextToken() == JsonToken.END_OBJECT ? "" : ",");
+        write(parser.nextToken() == JsonToken.END_OBJECT ? "" : ",");
       }
-      arguments.bytes().slice(1, arguments.size()).stream().transferTo(json);
-    } else if (member != null) {
-      write(json, "}");
-      addPart("$arguments", arguments);
+      arguments.bytes().slice(1, Long.MAX_VALUE).stream().transferTo(json);
+      addFiles("", arguments);
     }
-    Bytes parts = files.finish();
-    if (parts.size() == 0) {
-      return Content.of(Content.JSON, json.finish(), () -> {});
-    }
-    Bytes form =
-        bytes(
-                "--"
-                    + boundary
-                    + "\r\n"
-                    + "Content-Disposition: form-data; name=\"$\"\r\n"
-                    + "Content-Type: application/json\r\n\r\n")
-            .followedBy(json.finish())
-            .followedBy(parts)
-            .followedBy(bytes("\r\n--" + boundary + "--\r\n"));
-    return Content.of("multipart/form-data;boundary=" + boundary, form, () -> {});
+    return Content.of(Content.JSON, json.finish(), files.build(lines.finish(), scope));
   }
 
-  private static Bytes bytes(String text) {
-    return Bytes.wrap(text.getBytes(UTF_8));
-  }
-
-  private static void write(OutputStream out, String text) throws IOException {
-    out.write(text.getBytes(UTF_8));
+  private void write(String text) throws IOException {
+    json.write(text.getBytes(UTF_8));
   }
 
   @Override
   public void close() {
     json.discard();
-    files.discard();
+    lines.discard();
   }
 }

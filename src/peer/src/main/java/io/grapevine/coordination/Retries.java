@@ -125,6 +125,9 @@ public record Retries(JobReader store) {
         store
             .payload(job.id())
             .orElseThrow(() -> new NotRetriedException("The job has just been deleted."));
+    require(
+        !store.files().isAnyGone(job.id(), payload) || store.retriedBy(job.id()).isPresent(),
+        "A file of the job was deleted to make room. Submit the job again.");
     JobOptions options =
         withPredecessors(dead)
             .payloadFrom(sourceOf(job, payload))

@@ -41,7 +41,7 @@ public interface StoredQueue {
    */
   record Wait(Reason reason, long lane, Instant dueAt, List<JobId> predecessors) {}
 
-  /** A number of jobs, and the bytes of their payloads. */
+  /** A number of jobs, and the bytes of their payloads without the files. */
   record Size(long jobs, long bytes) {
     public static final Size ZERO = new Size(0, 0);
 

@@ -1,164 +1,110 @@
 package io.grapevine.network;
 
-import io.grapevine.coordination.machine.Spool;
-import io.grapevine.job.JobId;
-import io.grapevine.job.data.Bytes;
-import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.coordination.machine.BlobWriter;
+import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.network.wire.WireFields;
-import java.io.IOException;
-import java.io.InputStream;
-import java.util.LinkedHashSet;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.SequencedSet;
+import java.util.Objects;
+import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /**
- * The large payloads and results that are arriving. What has come outlives a broken stream, so the
- * next one continues at that offset. The caller checks the digest of the whole. Safe for use by
- * many threads.
+ * The blobs that are arriving. Only one {@link Fetch} at a time gets a blob from a peer. What has
+ * come outlives a broken stream, so the next fetch continues at that offset. Safe for use by many
+ * threads.
  */
 final class Downloads {
-  /** The most that are kept without a stream. Each has an open file and a buffer. */
+  /** The most that are kept without a stream. Each has a buffer. */
   private static final int MAX_BROKEN = 32;
 
   private static final Executor AFTER_MAX_DELAY =
-      CompletableFuture.delayedExecutor(10, TimeUnit.MINUTES);
+      CompletableFuture.delayedExecutor(10, TimeUnit.MINUTES, Thread::startVirtualThread);
 
-  private final Spool spool;
-  private final Map<Key, Download> all = new ConcurrentHashMap<>();
-
-  /** The oldest first. Guarded by itself. */
-  private final SequencedSet<Download> broken = new LinkedHashSet<>();
+  /** A transfer that takes longer no longer counts, so that gigabytes hold up no small file. */
+  private static final Duration MAX_PERMIT_TIME = Duration.ofSeconds(30);
 
   /**
-   * @param content tells the contents of one job apart
+   * Limits the transfers from one peer to 16 at once. The semaphores are striped by its id. A
+   * hundred would fill the buffers of the connection, which then resets streams.
    */
-  private record Key(PeerId sender, JobId job, Object content) {}
+  private final List<Semaphore> transfers =
+      Stream.generate(() -> new Semaphore(16, true)).limit(64).toList();
 
-  Downloads(Spool spool) {
-    this.spool = spool;
+  // These fields are guarded by this.
+  private final Map<Wanted, Thread> claimed = new HashMap<>();
+
+  /** The oldest first. */
+  private final SequencedMap<Wanted, BlobWriter> broken = new LinkedHashMap<>();
+
+  /** It has the sender, so that no peer can finish or spoil what another has begun. */
+  record Wanted(PeerId sender, Digest digest, long size) {}
+
+  /** Claims those of the blobs that no other fetch has. It waits until that is at least one. */
+  synchronized List<Wanted> claim(Collection<Wanted> wanted) throws InterruptedException {
+    while (claimed.keySet().containsAll(wanted)) {
+      wait();
+    }
+    return wanted.stream()
+        .filter(it -> claimed.putIfAbsent(it, Thread.currentThread()) == null)
+        .toList();
   }
 
-  /** What is still to come of a content. It takes no room until it is read. */
-  Rest restOf(PeerId sender, JobId job, Object content) {
-    Key key = new Key(sender, job, content);
-    Download known = all.get(key);
-    return new Rest(key, known == null ? 0 : known.size);
+  /** Ends the claims of the calling thread on these blobs. */
+  synchronized void release(List<Wanted> keys) {
+    keys.forEach(it -> claimed.remove(it, Thread.currentThread()));
+    notifyAll();
   }
 
-  /** The part of a content that one stream asks for. */
-  final class Rest {
-    private final Key key;
-    private final long offset;
-
-    private Rest(Key key, long offset) {
-      this.key = key;
-      this.offset = offset;
-    }
-
-    long offset() {
-      return offset;
-    }
-
-    /**
-     * Reads so many bytes, and returns them behind those that had come before. Room is taken only
-     * as they arrive.
-     */
-    Bytes read(InputStream in, long size) throws IOException {
-      if (offset + size <= WorkStream.MAX_CONTENT && offset == 0) {
-        byte[] small = in.readNBytes((int) size);
-        WireFields.require(small.length == size, "the stream ends within a content");
-        return Bytes.wrap(small);
-      }
-      Download download = all.computeIfAbsent(key, Download::new);
-      synchronized (broken) {
-        broken.remove(download);
-      }
-      try {
-        byte[] piece = new byte[WorkStream.MAX_CONTENT];
-        for (long done = 0; done < size; ) {
-          int count = in.read(piece, 0, (int) Math.min(piece.length, size - done));
-          WireFields.require(count >= 0, "the stream ends within a content");
-          download.write(offset + done, piece, count);
-          done += count;
-        }
-        return download.finish();
-      } catch (Spool.FullException | MalformedException hopeless) {
-        download.discard();
-        throw hopeless;
-      } catch (IOException cut) {
-        keep(download);
-        throw cut;
-      }
-    }
-
-    /** Deletes what has come, because the rest never will. */
-    void discard() {
-      Optional.ofNullable(all.get(key)).ifPresent(it -> Thread.startVirtualThread(it::discard));
-    }
+  /** Waits until a transfer may begin. Completing the future ends it. */
+  CompletableFuture<Boolean> permit(PeerId sender) throws InterruptedException {
+    Semaphore permits = transfers.get(Math.floorMod(sender.hashCode(), transfers.size()));
+    permits.acquire();
+    CompletableFuture<Boolean> end = new CompletableFuture<>();
+    var _ =
+        end.completeOnTimeout(true, MAX_PERMIT_TIME.toSeconds(), TimeUnit.SECONDS)
+            .thenRun(permits::release);
+    return end;
   }
 
-  private void keep(Download download) {
-    Download oldest;
-    synchronized (broken) {
-      broken.add(download);
-      oldest = broken.size() > MAX_BROKEN ? broken.removeFirst() : null;
-    }
-    Optional.ofNullable(oldest).ifPresent(Download::discard);
-    long size = download.size;
-    AFTER_MAX_DELAY.execute(
-        () -> {
-          if (download.size == size) {
-            download.discard();
-          }
-        });
+  /** The bytes of a blob that are still to come; 0 while another fetch sees to them. */
+  synchronized long remaining(Wanted key) {
+    BlobWriter begun = broken.get(key);
+    return claimed.containsKey(key) ? 0 : key.size() - (begun == null ? 0 : begun.size());
   }
 
-  /**
-   * A stream that is dead without knowing it may still write beside its successor, so each write
-   * says where it belongs.
-   */
-  private final class Download {
-    private final Key key;
-    private Spool.@Nullable Writer writer;
-    private volatile long size;
+  /** Takes over what has come of a claimed blob, or begins it in this scope. */
+  synchronized BlobWriter resume(Wanted key, FileFolder.Scope scope) {
+    return Objects.requireNonNullElseGet(broken.remove(key), scope::writer);
+  }
 
-    Download(Key key) {
-      this.key = key;
-      this.writer = spool.of(key.job()).writer();
+  /** Keeps what has come of a claimed blob for some minutes. */
+  synchronized void keep(Wanted key, BlobWriter begun) {
+    long size = begun.size();
+    if (size == 0) {
+      return;
     }
-
-    private synchronized Spool.Writer writerAt(long position) throws IOException {
-      if (writer == null || position > size) {
-        throw new IOException("the beginning of the content is gone");
-      }
-      return writer;
+    broken.put(key, begun);
+    if (broken.size() > MAX_BROKEN) {
+      broken.pollFirstEntry().getValue().discard();
     }
+    AFTER_MAX_DELAY.execute(() -> discardIfStill(key, size));
+  }
 
-    synchronized void write(long position, byte[] piece, int count) throws IOException {
-      int known = (int) Math.min(size - position, count);
-      writerAt(position).write(piece, known, count - known);
-      size = Math.max(size, position + count);
-    }
-
-    synchronized Bytes finish() throws IOException {
-      try {
-        return writerAt(size).finish();
-      } finally {
-        discard();
-      }
-    }
-
-    synchronized void discard() {
-      all.remove(key, this);
-      Optional.ofNullable(writer).ifPresent(Spool.Writer::discard);
-      writer = null;
+  private synchronized void discardIfStill(Wanted key, long size) {
+    BlobWriter begun = broken.get(key);
+    if (begun != null && begun.size() == size) {
+      broken.remove(key);
+      begun.discard();
     }
   }
 }

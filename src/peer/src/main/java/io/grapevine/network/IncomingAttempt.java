@@ -1,13 +1,15 @@
 package io.grapevine.network;
 
-import io.grapevine.coordination.machine.Spool;
+import io.grapevine.coordination.machine.DiskFullException;
+import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.LogPiece;
 import io.grapevine.job.Progress;
 import io.grapevine.job.data.Bytes;
-import io.grapevine.job.data.KeyedDigest;
+import io.grapevine.job.data.DamagedDataException;
+import io.grapevine.job.data.Digest;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.ReceiptCodec;
@@ -19,11 +21,7 @@ import io.grapevine.worker.WorkerEffect;
 import io.grapevine.worker.WorkerEvent;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,37 +41,26 @@ import org.slf4j.LoggerFactory;
  * are dropped; the core repeats the result afterwards.
  *
  * <p>{@link #receive} runs on the thread that reads the channel, and may block. The core's answers
- * come from the event loop and never block, so signing results, and hashing and moving large ones,
- * happen on other threads. These renew the lease while they work.
+ * come from the event loop and never block, so signing results and moving files happen on other
+ * threads.
  */
 final class IncomingAttempt implements WorkStream.Receiver {
   private static final Logger LOG = LoggerFactory.getLogger(IncomingAttempt.class);
 
-  /**
-   * While a large payload or result moves, the lease is renewed this many times per lease period.
-   */
+  /** While a large payload moves, the lease is renewed this many times per lease period. */
   private static final int LEASE_PARTS = 6;
 
-  /**
-   * Limits the large results that are sent to one requester at once to 16. The semaphores are
-   * striped by the requester's id. A hundred results at once would fill the buffers of the
-   * connection, which then resets streams and holds up confirmations.
-   */
-  private static final List<Semaphore> TRANSFERS =
-      Stream.generate(() -> new Semaphore(16, true)).limit(64).toList();
-
-  /** A result that is not acknowledged within this time releases its permit for other results. */
-  private static final Duration MAX_PERMIT_TIME = Duration.ofSeconds(30);
-
-  private final CountDownLatch ended = new CountDownLatch(1);
   private final NetworkContext context;
   private final PeerId requester;
   private final Assignment assignment;
   private final WorkMessage.Award award;
   private final WorkStream.Channel channel;
   private final IncomingAttempts owner;
-  private final KeyedDigest digest;
-  private final Downloads.Rest restOfPayload;
+
+  // These three fields are guarded by this.
+  private boolean isOver;
+  private @Nullable Fetch fetch;
+  private FileServer.@Nullable Ticket ticket;
 
   /**
    * How much of the log this channel has carried; the maximum once no more may follow. Guarded by
@@ -124,9 +111,6 @@ final class IncomingAttempt implements WorkStream.Receiver {
     this.assignment = assignment;
     this.award = award;
     this.channel = channel;
-    this.restOfPayload =
-        owner.payloads.restOf(requester, award.attempt().job(), award.payloadDigest());
-    this.digest = new KeyedDigest(award.digestKey());
   }
 
   /** Passes the award to the worker. */
@@ -153,13 +137,9 @@ final class IncomingAttempt implements WorkStream.Receiver {
   @Override
   public void receive(WorkStream.Channel same, WorkMessage message) throws IOException {
     switch (message) {
-      case WorkMessage.Payload payload when mayCome(payload) -> {
+      case WorkMessage.Payload payload when mayCome() -> {
         payloadReceived = true;
-        WireFields.require(
-            payload.size() == award.payloadSize() - restOfPayload.offset(),
-            "the payload has another size than in the award");
-
-        received(payload, readPayload());
+        receivePayload(payload, channel.readContent());
       }
       case WorkMessage.Acknowledgement _ -> {
         isSettled = true;
@@ -167,7 +147,7 @@ final class IncomingAttempt implements WorkStream.Receiver {
         end();
       }
       case WorkMessage.Cancel _ -> {
-        restOfPayload.discard();
+        abandonFetch();
         isSettled = true;
         report(new WorkerEvent.CancelReceived(assignment));
         end();
@@ -178,7 +158,7 @@ final class IncomingAttempt implements WorkStream.Receiver {
 
   private void end() {
     channel.drop();
-    ended.countDown();
+    endTransfers();
     owner.forget(this);
   }
 
@@ -187,19 +167,45 @@ final class IncomingAttempt implements WorkStream.Receiver {
     end();
   }
 
-  private Bytes readPayload() throws IOException {
-    try {
-      return channel.readContent(restOfPayload);
-    } catch (Spool.FullException full) {
-      // The requester presents the award again, and so learns that the attempt will never begin.
-      LOG.warn("Attempt {} goes back to its requester. {}", assignment, full.getMessage());
-      report(new WorkerEvent.CancelReceived(assignment));
-      throw full;
+  private synchronized void endTransfers() {
+    isOver = true;
+    Optional.ofNullable(fetch).ifPresent(Fetch::stop);
+    Optional.ofNullable(ticket).ifPresent(FileServer.Ticket::close);
+  }
+
+  private synchronized void abandonFetch() {
+    Optional.ofNullable(fetch).ifPresent(Fetch::abandon);
+  }
+
+  private synchronized void receivePayload(WorkMessage.Payload payload, Bytes bytes)
+      throws IOException {
+    PeerId self = context.host().peerId();
+    if (payload.ticket() == 0) {
+      WireFields.require(
+          bytes.size() == award.payloadSize(), "the payload has another size than in the award");
+      received(payload, Content.of(payload.mediaType(), bytes.array()));
+    } else if (requester.equals(self)) {
+      received(payload, owner.files.redeemOwn(payload.ticket()));
+    } else if (isEntitled && !isOver) {
+      // The scope is that of the sender, since a requester that takes a job over has its own cache.
+      FileFolder.Scope cache =
+          context
+              .config()
+              .folder()
+              .of(new Assignment(requester, award.attempt(), award.reservation()), self);
+      fetch =
+          new Fetch(
+              context,
+              owner.payloads,
+              requester,
+              payload.ticket(),
+              cache,
+              new PayloadFiles(payload, cache));
+      fetch.start(payload.mediaType(), bytes, award.payloadSize(), award.lease());
     }
   }
 
-  private void received(WorkMessage.Payload payload, Bytes bytes) throws IOException {
-    Content content = Content.of(payload.mediaType(), bytes, this::heard);
+  private void received(WorkMessage.Payload payload, Content content) throws IOException {
     awaitsPayload = false;
     if (payload.trace() != null) {
       context.tracing().awarded(assignment, payload.trace());
@@ -223,9 +229,9 @@ final class IncomingAttempt implements WorkStream.Receiver {
    * Whether the protocol allows a payload now. Only a small one may precede the award's
    * confirmation.
    */
-  private boolean mayCome(WorkMessage.Payload payload) {
+  private boolean mayCome() {
     return !payloadReceived
-        && (confirmed || payload.size() <= SchedulerEffect.SendPayload.MAX_EARLY_SIZE);
+        && (confirmed || award.payloadSize() <= SchedulerEffect.SendPayload.MAX_EARLY_SIZE);
   }
 
   private void report(WorkerEvent event) throws IOException {
@@ -251,7 +257,7 @@ final class IncomingAttempt implements WorkStream.Receiver {
   }
 
   private synchronized void reportRequesterLost() {
-    if (isEntitled && ended.getCount() > 0) {
+    if (isEntitled && !isOver) {
       context.events().workerEvent(new WorkerEvent.RequesterLost(assignment));
     }
   }
@@ -263,7 +269,7 @@ final class IncomingAttempt implements WorkStream.Receiver {
     hasSentConfirmation = true;
     synchronized (logLock) {
       confirmed = true;
-      channel.send(new WorkMessage.Confirmation(!needsPayload, restOfPayload.offset()));
+      channel.send(new WorkMessage.Confirmation(!needsPayload));
     }
     sendLog();
   }
@@ -339,71 +345,102 @@ final class IncomingAttempt implements WorkStream.Receiver {
     hasSentResult = true;
     flushLog(true);
     Content result = done.result();
-    if (result.size() > WorkStream.MAX_CONTENT && !award.onSideStream()) {
-      // The channel stays until the side stream replaces it, so a lost requester is still noticed.
-      confirmed = false;
-      channel.send(new WorkMessage.LargeResult(done.slotFor()));
-    } else if (result.size() <= Bytes.MAX_PIECE && result.bytes().source() == null) {
-      digest.add(result.bytes());
-      send(result, done);
+    if (result.isDamaged()) {
+      sendUnreadable(done, "one of its files is damaged");
+    } else if (FileServer.needsTicket(result)) {
+      share(done);
     } else {
-      Thread.ofVirtual().name("grapevine-receipt").start(() -> sendWhenPermitted(result, done));
+      send(done, 0, result.bytes());
     }
   }
 
-  private void sendWhenPermitted(Content result, WorkerEffect.SendResult done) {
-    Semaphore permits = TRANSFERS.get(Math.floorMod(requester.hashCode(), TRANSFERS.size()));
-    long interval = Math.clamp(award.lease().toMillis() / LEASE_PARTS, 25, 10_000);
-    try {
-      do {
-        if (!channel.isOpen()) {
-          return;
-        }
-        sendHeartbeat(null);
-      } while (!permits.tryAcquire(interval, TimeUnit.MILLISECONDS));
-      try {
-        sendLarge(result, done);
-        var _ = ended.await(MAX_PERMIT_TIME.toSeconds(), TimeUnit.SECONDS);
-      } finally {
-        permits.release();
-      }
-    } catch (InterruptedException stopping) {
-      Thread.currentThread().interrupt();
+  private synchronized void share(WorkerEffect.SendResult done) {
+    if (!isOver) {
+      ticket = owner.files.share(requester, done.result(), null);
+      long number = ticket.number;
+      ticket.pack(
+          manifest -> send(done, number, manifest),
+          failure -> sendUnreadable(done, failure.getMessage()));
     }
   }
 
-  /**
-   * Hashes and sends a large result. Hashing may outlast the lease, so heartbeats continue
-   * meanwhile.
-   */
-  private void sendLarge(Content result, WorkerEffect.SendResult done) {
-    try {
-      digest.add(result.bytes(), () -> sendHeartbeat(null));
-      send(result, done);
-    } catch (IOException unreadable) {
-      String detail = "the worker cannot read the result: " + unreadable.getMessage();
-      sendFailure(Failure.transientFailure(FailureCode.WORK_FAILED, detail), true, done.slotFor());
-    }
+  private void sendUnreadable(WorkerEffect.SendResult done, @Nullable String reason) {
+    String detail = "the worker cannot read the result: " + reason;
+    sendFailure(Failure.transientFailure(FailureCode.WORK_FAILED, detail), true, done.slotFor());
+    // No acknowledgement follows a failure, so the result would pin its files for days.
+    context.events().workerEvent(new WorkerEvent.CancelReceived(assignment));
   }
 
-  /** Sends a result whose bytes are all in the digest. */
-  private void send(Content result, WorkerEffect.SendResult done) {
-    long offset = Math.min(award.resultOffset(), result.size());
+  private void send(WorkerEffect.SendResult done, long ticketNumber, Bytes bytes) {
+    Content result = done.result();
     channel.send(
-        new WorkMessage.Result(result.mediaType(), result.size() - offset, done.slotFor()),
-        offset == 0 ? result.bytes() : result.bytes().slice(offset, result.size()),
-        new ReceiptCodec.Statement(assignment.attempt(), digest.finish(), done.usage()));
+        new WorkMessage.Result(result.mediaType(), bytes.size(), ticketNumber, done.slotFor()),
+        bytes,
+        new ReceiptCodec.Statement(
+            assignment.attempt(), result.fingerprint().keyed(award.digestKey()), done.usage()));
   }
 
   /** Resets this channel without notifying the worker core, because another channel replaces it. */
   void replace() {
-    synchronized (this) {
-      ended.countDown();
-    }
+    endTransfers();
     channel.abort(new WorkMessage.Reset());
   }
 
   PeerId requester() {
     return requester;
+  }
+
+  /** Takes the files of the payload from the cache as far as it has them. */
+  private final class PayloadFiles implements Fetch.Receiver {
+    private final WorkMessage.Payload payload;
+    private final FileFolder.Scope cache;
+
+    PayloadFiles(WorkMessage.Payload payload, FileFolder.Scope cache) {
+      this.payload = payload;
+      this.cache = cache;
+    }
+
+    /** A cached blob is checked now, while it can still be fetched at no cost to the job. */
+    @Override
+    public boolean has(Digest digest, long size) throws IOException {
+      try {
+        boolean isCached = cache.pin(digest, size);
+        if (isCached) {
+          open(digest, size).forEachPiece(_ -> {});
+        }
+        return isCached;
+      } catch (DamagedDataException _) {
+        return false;
+      }
+    }
+
+    @Override
+    public Bytes open(Digest digest, long size) {
+      return cache.open(digest, size);
+    }
+
+    @Override
+    public void alive() {
+      heard();
+    }
+
+    @Override
+    public void fetched(Content content) throws IOException {
+      synchronized (IncomingAttempt.this) {
+        if (!isOver) {
+          received(payload, content);
+        }
+      }
+    }
+
+    @Override
+    public void failed(IOException failure) {
+      if (failure instanceof DiskFullException && channel.isOpen()) {
+        // The requester presents the award again, and so learns that the attempt will never begin.
+        LOG.warn("Attempt {} goes back to its requester. {}", assignment, failure.getMessage());
+        context.events().workerEvent(new WorkerEvent.CancelReceived(assignment));
+      }
+      channel.fail(failure);
+    }
   }
 }

@@ -28,7 +28,8 @@ final class IncomingAttempts {
   /** A requester closes an idle stream before this. */
   private static final Duration MAX_IDLE = Duration.ofMinutes(1);
 
-  final Downloads payloads;
+  final Downloads payloads = new Downloads();
+  final FileServer files;
   private final NetworkContext context;
   private final Set<WorkStream> streams = ConcurrentHashMap.newKeySet();
   private final Map<Assignment, IncomingAttempt> attempts = new ConcurrentHashMap<>();
@@ -42,9 +43,9 @@ final class IncomingAttempts {
 
   private volatile boolean closed;
 
-  IncomingAttempts(NetworkContext context) {
+  IncomingAttempts(NetworkContext context, FileServer files) {
     this.context = context;
-    this.payloads = new Downloads(context.config().spool());
+    this.files = files;
   }
 
   void start() {

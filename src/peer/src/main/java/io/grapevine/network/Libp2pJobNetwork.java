@@ -65,13 +65,15 @@ public final class Libp2pJobNetwork implements JobNetwork {
     for (WorkType type : ownTypes) {
       network.discovery().ifPresent(discovery -> discovery.want(Topics.offers(type)));
     }
-    IncomingAttempts incoming = new IncomingAttempts(context);
+    FileServer files = new FileServer(context);
+    IncomingAttempts incoming = new IncomingAttempts(context, files);
     Parts started =
         new Parts(
             new BidReceiver(context),
             new BidSenders(network.host(), observer),
             new OutgoingAttempts(
                 context,
+                files,
                 (worker, limit) ->
                     worker.equals(self())
                         ? incoming.openLocal()
@@ -97,6 +99,7 @@ public final class Libp2pJobNetwork implements JobNetwork {
               }
             });
     started.bidReceiver().start();
+    files.start();
     incoming.start();
     started.checks().start();
     new GossipSubscriber(context).start(ownTypes);

@@ -1,18 +1,21 @@
 package io.grapevine.network;
 
-import io.grapevine.coordination.machine.Spool;
+import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.Set;
 
 /**
  * Limits for the exchange with other peers.
  *
- * @param spool takes the large payloads and results that arrive
+ * @param folder takes the files that arrive
  * @param allowedWorkers the only peers that may work for this one; empty for all
  * @param keepsLedger whether this peer wants the outcomes of all jobs
  */
 public record NetworkConfig(
-    Spool spool, Set<PeerId> allowedWorkers, PeerPermissions permissions, boolean keepsLedger) {
+    FileFolder folder,
+    Set<PeerId> allowedWorkers,
+    PeerPermissions permissions,
+    boolean keepsLedger) {
   public NetworkConfig {
     allowedWorkers = Set.copyOf(allowedWorkers);
   }

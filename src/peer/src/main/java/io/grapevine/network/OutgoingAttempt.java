@@ -2,7 +2,9 @@ package io.grapevine.network;
 
 import static io.grapevine.network.wire.WireFields.require;
 
-import io.grapevine.coordination.machine.Spool;
+import io.grapevine.coordination.machine.DiskFullException;
+import io.grapevine.coordination.machine.DiskRoom;
+import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
@@ -15,22 +17,26 @@ import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.TraceParent;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
-import io.grapevine.job.data.KeyedDigest;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * The requester's end of one attempt: it sends the award and the payload to a worker, and turns the
@@ -47,15 +53,16 @@ import org.slf4j.LoggerFactory;
  *   Acknowledgement         --&gt;    (once the result is durable)
  * </pre>
  *
- * A small payload may follow the award at once, which saves a round trip. Instead of confirming,
- * the worker may send a {@code Decline}, and instead of a result a {@code WorkFailure}. The
- * requester may send a {@code Cancel} at any time.
+ * A small payload may follow the award at once, which saves a round trip. Of a large payload or
+ * result only the manifest is sent, and its receiver {@linkplain Fetch fetches} what it lacks.
+ * Instead of confirming, the worker may send a {@code Decline}, and instead of a result a {@code
+ * WorkFailure}. The requester may send a {@code Cancel} at any time.
  *
  * <p>This class decides nothing about retries or timeouts; the scheduler does. Its task is to
  * distrust the worker. An unexpected message breaks the channel, and a result counts only if the
  * worker's receipt names this attempt and has the digest of the bytes that really came. Whatever
- * arrives on the stream counts as a heartbeat, so a result that takes a minute does not expire a
- * lease of five seconds.
+ * arrives counts as a heartbeat, so a result that takes a minute does not expire a lease of five
+ * seconds.
  *
  * <p>{@link #receive} runs on the thread that reads the stream, and may block. The scheduler's
  * commands come from the event loop, and never block. Either side can end the attempt, and from
@@ -82,11 +89,8 @@ final class OutgoingAttempt implements WorkStream.Receiver {
   private final SchedulerEffect.Dial award;
   private final JobSpec job;
   private final OutgoingAttempts owner;
-  private final Downloads.Rest restOfResult;
+  private volatile boolean confirmed;
   private volatile boolean workerHasPayload;
-
-  /** How many bytes of the payload the worker has from earlier streams. */
-  private volatile long payloadOffset;
 
   /**
    * The HMAC key for the digest in the receipt. Receipts are gossiped, and a plain hash would let
@@ -94,25 +98,20 @@ final class OutgoingAttempt implements WorkStream.Receiver {
    */
   private final Bytes digestKey = randomKey();
 
+  private volatile long heartbeatAt = System.nanoTime();
+
   // These fields are confined to the thread that reads the stream.
-  private long heartbeatAt = System.nanoTime();
   private long progressAt = heartbeatAt - MIN_PROGRESS_INTERVAL.toNanos();
-  private boolean confirmed;
   private long nextLogAt = System.nanoTime() - SPARE_LOG_PIECES * LogTail.SEND_INTERVAL.toNanos();
   private boolean lastReceived;
 
-  /** Present once the worker has said that its result needs a side stream. */
-  private WorkMessage.@Nullable LargeResult largeResult;
-
-  private boolean isRepeated;
-
   // Guarded by this: one thread opens the channel while another may end the attempt.
   private WorkStream.@Nullable Channel channel;
-  private WorkMessage.@Nullable Payload payload;
+  private @Nullable Consumer<WorkStream.Channel> payload;
+  private FileServer.@Nullable Ticket ticket;
+  private @Nullable Fetch fetch;
 
-  /** The first channel, while a side stream fetches the result. */
-  private WorkStream.@Nullable Channel sharedChannel;
-
+  private boolean isRepeated;
   private boolean isPayloadSent;
   private boolean delivered;
   private boolean over;
@@ -122,7 +121,6 @@ final class OutgoingAttempt implements WorkStream.Receiver {
     this.owner = owner;
     this.award = award;
     this.job = award.job();
-    this.restOfResult = owner.results.restOf(award.worker(), job.id(), award.attempt());
   }
 
   private static Bytes randomKey() {
@@ -136,7 +134,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
   /** Sends the award on a new channel, unless the attempt is over. */
   synchronized void present() {
     if (!over) {
-      channel = owner.open(award, this, needsSideStream());
+      channel = owner.open(award, this);
       if (!context.config().permissions().mayDo(award.worker(), job.type())) {
         // The slot dates from a time when this worker had more rights.
         reportLast(
@@ -161,22 +159,8 @@ final class OutgoingAttempt implements WorkStream.Receiver {
         && !workerHasPayload
         && channel().stream().wasAnswered()) {
       isPayloadSent = true;
-      WorkStream.Channel open = channel();
-      Bytes whole = job.payload().bytes();
-      Bytes rest = payloadOffset == 0 ? whole : whole.slice(payloadOffset, whole.size());
-      WorkMessage head = payload;
-      if (rest.size() > WorkStream.MAX_CONTENT) {
-        owner.sendWhenPermitted(award, open, () -> open.send(head, rest, null));
-      } else {
-        open.send(head, rest, null);
-      }
+      payload.accept(channel());
     }
-  }
-
-  private boolean needsSideStream() {
-    return job.payload().size() > WorkStream.MAX_CONTENT
-        || largeResult != null
-        || restOfResult.offset() > 0;
   }
 
   private WorkMessage.Award message() {
@@ -188,16 +172,14 @@ final class OutgoingAttempt implements WorkStream.Receiver {
         award.credential(),
         job.type(),
         job.payload().size(),
-        job.payload().digest(),
+        job.payload().fingerprint(),
         digestKey,
         award.timeLeft(),
         award.lease(),
         award.waiting(),
         Client.isName(client) ? client : null,
         award.mayWait(),
-        needsSideStream(),
         award.attempt().number() - award.number(),
-        restOfResult.offset(),
         job.options().labels());
   }
 
@@ -207,8 +189,30 @@ final class OutgoingAttempt implements WorkStream.Receiver {
       return;
     }
 
-    payload = new WorkMessage.Payload(content.mediaType(), content.size() - payloadOffset, trace);
+    if (!FileServer.needsTicket(content)) {
+      sendPayload(
+          new WorkMessage.Payload(content.mediaType(), content.size(), 0, trace), content.bytes());
+    } else if (ticket == null && !over) {
+      Runnable heartbeat = () -> channel().heartbeat(award.lease().dividedBy(LEASE_PARTS));
+      ticket = owner.files.share(award.worker(), content, award.mayWait() ? heartbeat : null);
+      long number = ticket.number;
+      ticket.pack(
+          manifest ->
+              sendPayload(
+                  new WorkMessage.Payload(content.mediaType(), manifest.size(), number, trace),
+                  manifest),
+          this::payloadUnreadable);
+    }
+  }
+
+  private synchronized void sendPayload(WorkMessage.Payload head, Bytes bytes) {
+    payload = open -> open.send(head, bytes, null);
     sendPayloadIfDue();
+  }
+
+  private synchronized void payloadUnreadable(IOException failure) {
+    isRepeated = true;
+    channel().fail(failure);
   }
 
   /** Tells the worker that its result is stored. */
@@ -223,7 +227,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
       distrustStream();
     }
     channel().abort(new WorkMessage.Cancel(reason.name()));
-    restOfResult.discard();
+    Optional.ofNullable(fetch).ifPresent(Fetch::abandon);
     end();
   }
 
@@ -246,9 +250,8 @@ final class OutgoingAttempt implements WorkStream.Receiver {
   private synchronized void end() {
     over = true;
     channel().drop();
-    if (sharedChannel != null) {
-      sharedChannel.abort(new WorkMessage.Reset());
-    }
+    Optional.ofNullable(fetch).ifPresent(Fetch::stop);
+    Optional.ofNullable(ticket).ifPresent(FileServer.Ticket::close);
     owner.forget(award.attempt(), this);
   }
 
@@ -264,13 +267,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
       throw unexpected(message);
     }
     switch (message) {
-      case WorkMessage.Confirmation(boolean hasPayload, long offset) when !confirmed -> {
-        require(
-            offset == 0
-                || (offset <= job.payload().size()
-                    && job.payload().size() > WorkStream.MAX_CONTENT),
-            "the payload has no such offset");
-        payloadOffset = offset;
+      case WorkMessage.Confirmation(boolean hasPayload) when !confirmed -> {
         workerHasPayload = hasPayload;
         confirmed = true;
         report(new AttemptEvent.AwardConfirmed(award.attempt()));
@@ -281,7 +278,6 @@ final class OutgoingAttempt implements WorkStream.Receiver {
 
       case WorkMessage.Log(LogPiece piece) when confirmed -> receiveLog(piece);
       case WorkMessage.Result result when confirmed -> receiveResult(open, result);
-      case WorkMessage.LargeResult it when confirmed && !needsSideStream() -> fetch(open, it);
       case WorkMessage.WorkFailure it when confirmed ->
           reportLast(
               new AttemptEvent.WorkFailed(award.attempt(), it.failure(), it.begun(), it.slotFor()));
@@ -315,90 +311,52 @@ final class OutgoingAttempt implements WorkStream.Receiver {
     }
   }
 
-  /** Presents the award again on a side stream, on which the worker sends the whole result. */
-  private synchronized void fetch(WorkStream.Channel open, WorkMessage.LargeResult result) {
-    open.deliverTo(null);
-    sharedChannel = open;
-
-    confirmed = false;
-    largeResult = result;
-    payload = null;
-    present();
-  }
-
   private void receiveResult(WorkStream.Channel open, WorkMessage.Result result)
       throws IOException {
     lastReceived = true;
+    Optional<String> objection =
+        ListTypes.isChildren(result.mediaType())
+            ? context.config().permissions().objectionToChildrenOf(award.worker())
+            : Optional.empty();
+    if (objection.isPresent()) {
+      refuseList(objection.get());
+      return;
+    }
     try {
-
-      require(
-          needsSideStream() || result.size() <= WorkStream.MAX_CONTENT,
-          "the result is too large for a shared stream");
-      Optional<String> objection =
-          ListTypes.isChildren(result.mediaType())
-              ? context.config().permissions().objectionToChildrenOf(award.worker())
-              : Optional.empty();
-      if (objection.isPresent()) {
-        refuseList(objection.get());
-        return;
-      }
-      if (!hasRoomFor(result.size())) {
-        leaveResultAtWorker(open);
-        return;
-      }
-      if (result.size() > Bytes.MAX_PIECE) {
-        report(new AttemptEvent.ResultAnnounced(award.attempt(), true));
-      }
-      Bytes bytes = open.readContent(restOfResult);
-      Content content = Content.of(result.mediaType(), bytes, this::heard);
-      Receipt receipt = receipt(open);
-      KeyedDigest digest = new KeyedDigest(digestKey);
-      digest.add(bytes, this::heard);
-      require(
-          receipt.usage().resultSize() == bytes.size() && receipt.result().equals(digest.finish()),
-          "the result is not the one in the receipt");
-      Optional<WorkType> forbidden =
-          context.config().permissions().forbiddenChild(award.worker(), job.type(), content);
-      if (forbidden.isPresent()) {
-        refuseList("its worker was not invited for the type %s.".formatted(forbidden.get()));
-        return;
-      }
-      synchronized (this) {
-        delivered = true;
-      }
-      Duration slotFor = largeResult == null ? result.slotFor() : largeResult.slotFor();
-      report(new AttemptEvent.ResultReceived(award.attempt(), content, receipt, slotFor));
-    } catch (MalformedException malformed) {
-      context.observer().streamMalformed(Topics.WORK_PROTOCOL);
-      open.abort(new WorkMessage.Reset());
-      reportLast(new AttemptEvent.InvalidResultReceived(award.attempt(), describe(malformed)));
-    } catch (Spool.FullException full) {
-      leaveResultAtWorker(open);
-    } catch (UncheckedIOException unreadable) {
-      throw new IOException(unreadable);
+      Bytes bytes = open.readContent();
+      new IncomingResult(result, receipt(open)).begin(bytes);
+    } catch (MalformedException | DiskFullException refused) {
+      resultFailed(result, refused);
     }
   }
 
-  /** A large result of another peer passes through the spool, which may be on the store's disk. */
-  private boolean hasRoomFor(long size) {
-    boolean isSpooled = size > Bytes.MAX_PIECE && !award.worker().equals(context.host().peerId());
-    return isSpooled
-        ? size <= context.config().spool().room()
-            && context.events().canStore(2 * size + restOfResult.offset())
-        : context.events().canStore(size + restOfResult.offset());
+  private boolean isOfTree(WorkMessage.Result result) {
+    return job.parent() != null || ListTypes.isChildren(result.mediaType());
   }
 
   /** A worker keeps the result of a channel that is reset, until the award is presented again. */
-  private void leaveResultAtWorker(WorkStream.Channel open) {
-    open.abort(new WorkMessage.Reset());
-    reportLast(new AttemptEvent.ResultAnnounced(award.attempt(), false));
+  private void resultFailed(WorkMessage.Result result, IOException failure) {
+    if (failure instanceof MalformedException) {
+      context.observer().streamMalformed(Topics.WORK_PROTOCOL);
+    }
+    channel().abort(new WorkMessage.Reset());
+    reportLast(
+        switch (failure) {
+          case MalformedException _ ->
+              new AttemptEvent.InvalidResultReceived(award.attempt(), describe(failure));
+          case DiskFullException _ ->
+              new AttemptEvent.ResultAnnounced(award.attempt(), false, isOfTree(result));
+          default -> new AttemptEvent.ConnectionLost(award.attempt(), describe(failure));
+        });
   }
 
   /** Fails this attempt only, because another worker may have the right that this one lacks. */
   private void refuseList(String reason) {
-    Failure refusal =
-        Failure.transientFailure(
-            FailureCode.WORK_FAILED, "The list of children was refused: " + reason);
+    refuse("The list of children was refused: " + reason);
+  }
+
+  private void refuse(String detail) {
+    Failure refusal = Failure.transientFailure(FailureCode.WORK_FAILED, detail);
     report(new AttemptEvent.WorkFailed(award.attempt(), refusal, true, Duration.ZERO));
     abandon(AttemptEnd.INVALID_RESULT);
   }
@@ -423,10 +381,9 @@ final class OutgoingAttempt implements WorkStream.Receiver {
     LOG.debug("Attempt {} at {} broke", award.attempt(), award.worker(), failure);
     if (delivered) {
       end();
-    } else if (confirmed || largeResult != null) {
+    } else if (confirmed) {
       reportLast(new AttemptEvent.ConnectionLost(award.attempt(), describe(failure)));
     } else if (isRepeated
-        || needsSideStream()
         || !channel().stream().wasOpened()
         || failure instanceof MalformedException) {
       reportLast(new AttemptEvent.DialFailed(award.attempt(), describe(failure)));
@@ -456,5 +413,114 @@ final class OutgoingAttempt implements WorkStream.Receiver {
 
   private static String describe(IOException failure) {
     return Objects.requireNonNullElse(failure.getMessage(), failure.getClass().getSimpleName());
+  }
+
+  /**
+   * A result on its way. Its worker has to send each blob that the payload lacks, even if the store
+   * has it, so naming a digest gives it no file of another job.
+   */
+  private final class IncomingResult implements Fetch.Receiver {
+    private final WorkMessage.Result message;
+    private final Receipt receipt;
+    private final FileFolder.Scope scope;
+    private final Supplier<Map<Digest, Bytes>> ofPayload =
+        SingletonSupplier.of(
+            () ->
+                job.payload()
+                    .blobs()
+                    .collect(Collectors.toMap(Blob::digest, Blob::bytes, (first, _) -> first)));
+
+    IncomingResult(WorkMessage.Result message, Receipt receipt) {
+      this.message = message;
+      this.receipt = receipt;
+      this.scope =
+          context
+              .config()
+              .folder()
+              .of(
+                  job.id(),
+                  award.worker(),
+                  isOfTree(message) ? DiskRoom::forTrees : DiskRoom::forResults);
+    }
+
+    void begin(Bytes bytes) throws IOException {
+      if (message.ticket() == 0) {
+        fetched(Content.of(message.mediaType(), bytes.array()));
+      } else if (award.worker().equals(context.host().peerId())) {
+        receiveOwn(owner.files.redeemOwn(message.ticket()));
+      } else {
+        scope.requireRoom(bytes.size());
+        synchronized (OutgoingAttempt.this) {
+          if (!over) {
+            fetch =
+                new Fetch(context, owner.results, award.worker(), message.ticket(), scope, this);
+            fetch.start(message.mediaType(), bytes, receipt.usage().resultSize(), award.lease());
+          }
+        }
+      }
+    }
+
+    /** Its files are on this disk already, so those of a tree must not wait there for room. */
+    private void receiveOwn(Content content) throws IOException {
+      try {
+        if (isOfTree(message) && content.hasBlobs()) {
+          scope.requireRoom(0);
+        }
+      } catch (DiskFullException _) {
+        refuse("The disk of the requester has no room for the files of this tree of jobs.");
+        return;
+      }
+      fetched(content);
+    }
+
+    @Override
+    public boolean has(Digest digest, long size) {
+      return inPayload(digest, size).isPresent() || scope.holds(digest, size);
+    }
+
+    @Override
+    public Bytes open(Digest digest, long size) {
+      return inPayload(digest, size).orElseGet(() -> scope.open(digest, size));
+    }
+
+    private Optional<Bytes> inPayload(Digest digest, long size) {
+      return Optional.ofNullable(ofPayload.get().get(digest)).filter(it -> it.size() == size);
+    }
+
+    @Override
+    public void begins() {
+      report(new AttemptEvent.ResultAnnounced(award.attempt(), true, isOfTree(message)));
+    }
+
+    @Override
+    public void alive() {
+      heard();
+    }
+
+    @Override
+    public void fetched(Content content) throws IOException {
+      if (!context.events().canStore(content.inlineSize())) {
+        throw new DiskFullException(content.inlineSize(), null);
+      }
+      require(
+          receipt.usage().resultSize() == content.size()
+              && receipt.result().equals(content.fingerprint().keyed(digestKey)),
+          "the result is not the one in the receipt");
+      Optional<WorkType> forbidden =
+          context.config().permissions().forbiddenChild(award.worker(), job.type(), content);
+      if (forbidden.isPresent()) {
+        refuseList("its worker was not invited for the type %s.".formatted(forbidden.get()));
+        return;
+      }
+      synchronized (OutgoingAttempt.this) {
+        delivered = true;
+      }
+      report(new AttemptEvent.ResultReceived(award.attempt(), content, receipt, message.slotFor()));
+    }
+
+    @Override
+    public void failed(IOException failure) {
+      resultFailed(message, failure);
+    }
   }
 }

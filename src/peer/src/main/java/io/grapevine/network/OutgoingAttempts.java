@@ -10,23 +10,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** The requester's ends of all attempts, and its {@link WorkStream} to each worker. */
 final class OutgoingAttempts {
   private static final Duration MAX_IDLE = Duration.ofSeconds(20);
 
-  /** A payload waits no longer for those ahead of it, one of which may take an hour. */
-  private static final Duration MAX_WAIT = Duration.ofSeconds(10);
-
-  private static final int HEARTBEATS_PER_LEASE = 6;
-
-  final Downloads results;
-
-  /** The end of the latest large payload on its way to each worker. */
-  private final Map<PeerId, CountDownLatch> transfers = new ConcurrentHashMap<>();
+  final Downloads results = new Downloads();
+  final FileServer files;
 
   private final NetworkContext context;
   private final LinkOpener opener;
@@ -42,10 +33,10 @@ final class OutgoingAttempts {
     WorkLink open(PeerId worker, Duration limit) throws IOException;
   }
 
-  OutgoingAttempts(NetworkContext context, LinkOpener opener) {
+  OutgoingAttempts(NetworkContext context, FileServer files, LinkOpener opener) {
     this.context = context;
     this.opener = opener;
-    this.results = new Downloads(context.config().spool());
+    this.files = files;
   }
 
   /**
@@ -64,22 +55,16 @@ final class OutgoingAttempts {
   }
 
   /** Opens a channel to a worker, and a stream for it if that is needed. Never waits. */
-  synchronized WorkStream.Channel open(
-      SchedulerEffect.Dial award, OutgoingAttempt attempt, boolean needsSideStream) {
+  synchronized WorkStream.Channel open(SchedulerEffect.Dial award, OutgoingAttempt attempt) {
     PeerId worker = award.worker();
     Optional<WorkStream.Channel> onShared =
-        Optional.ofNullable(needsSideStream ? null : shared.get(worker))
-            .flatMap(it -> it.open(attempt));
+        Optional.ofNullable(shared.get(worker)).flatMap(it -> it.open(attempt));
     if (onShared.isPresent()) {
       return onShared.get();
     }
     WorkStream stream = new WorkStream(context, worker, MAX_IDLE);
     WorkStream.Channel channel = stream.open(attempt).orElseThrow();
-    if (needsSideStream) {
-      stream.retire();
-    } else {
-      shared.put(worker, stream);
-    }
+    shared.put(worker, stream);
     streams.add(stream);
     Duration limit = award.timeout();
     Thread.ofVirtual().name("grapevine-work").start(() -> run(stream, worker, limit));
@@ -96,42 +81,6 @@ final class OutgoingAttempts {
     } finally {
       shared.remove(worker, stream);
       streams.remove(stream);
-    }
-  }
-
-  /**
-   * Sends a large payload. That of a held job waits for the one ahead of it, which is needed
-   * sooner. Never blocks.
-   */
-  void sendWhenPermitted(SchedulerEffect.Dial award, WorkStream.Channel channel, Runnable send) {
-    CountDownLatch own = new CountDownLatch(1);
-    CountDownLatch ahead = transfers.put(award.worker(), own);
-    Thread.ofVirtual()
-        .name("grapevine-payload")
-        .start(
-            () -> {
-              try {
-                if (ahead != null && award.mayWait()) {
-                  awaitEarlier(ahead, channel, award.lease().toNanos() / HEARTBEATS_PER_LEASE);
-                }
-                send.run();
-                channel.stream().awaitWritten();
-              } catch (InterruptedException _) {
-                Thread.currentThread().interrupt();
-              } finally {
-                transfers.remove(award.worker(), own);
-                own.countDown();
-              }
-            });
-  }
-
-  private static void awaitEarlier(
-      CountDownLatch ahead, WorkStream.Channel channel, long intervalNanos)
-      throws InterruptedException {
-    for (long left = MAX_WAIT.toNanos();
-        left > 0 && !ahead.await(intervalNanos, TimeUnit.NANOSECONDS);
-        left -= intervalNanos) {
-      channel.heartbeat(Duration.ZERO);
     }
   }
 

@@ -17,6 +17,9 @@ public final class Topics {
   /** Stream from a requester to a worker, with a channel for each attempt. */
   public static final String WORK_PROTOCOL = "/grapevine/1/work";
 
+  /** Stream on which the receiver of a payload or result fetches its files. */
+  public static final String FILES_PROTOCOL = "/grapevine/1/files";
+
   /** Stream that asks whether an attempt is still wanted, see {@link AttemptChecks}. */
   public static final String ATTEMPT_PROTOCOL = "/grapevine/1/attempt";
 
@@ -34,6 +37,7 @@ public final class Topics {
       List.of(
           BID_PROTOCOL,
           WORK_PROTOCOL,
+          FILES_PROTOCOL,
           ATTEMPT_PROTOCOL,
           LEDGER_PROTOCOL,
           WORK_TYPE_PROTOCOL,

@@ -4,9 +4,9 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.libp2p.transport.Sockets;
+import io.grapevine.network.wire.WireFields;
 import io.grapevine.network.wire.WorkCodec;
 import java.io.EOFException;
-import java.io.FilterInputStream;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -24,11 +24,11 @@ interface WorkLink {
   byte[] read() throws IOException;
 
   /**
-   * Reads the next content of the last frame, which is not empty. A large one goes to the spool.
+   * Reads the next content of the last frame, which is not empty.
    *
    * @param onArrival runs for each part, since a content may take longer than a lease
    */
-  Bytes readContent(long size, Downloads.Rest rest, Runnable onArrival) throws IOException;
+  Bytes readContent(int size, Runnable onArrival) throws IOException;
 
   void skipContent(long size) throws IOException;
 
@@ -69,17 +69,14 @@ interface WorkLink {
     }
 
     @Override
-    public Bytes readContent(long size, Downloads.Rest rest, Runnable onArrival)
-        throws IOException {
-      var parts =
-          new FilterInputStream(stream.input()) {
-            @Override
-            public int read(byte[] into, int offset, int most) throws IOException {
-              onArrival.run();
-              return in.read(into, offset, most);
-            }
-          };
-      return rest.read(parts, size);
+    public Bytes readContent(int size, Runnable onArrival) throws IOException {
+      byte[] content = new byte[size];
+      for (int done = 0; done < size; onArrival.run()) {
+        int count = stream.input().read(content, done, size - done);
+        WireFields.require(count >= 0, "the stream ends within a content");
+        done += count;
+      }
+      return Bytes.wrap(content);
     }
 
     @Override
@@ -128,8 +125,7 @@ interface WorkLink {
     }
 
     @Override
-    public Bytes readContent(long size, Downloads.Rest rest, Runnable onArrival)
-        throws IOException {
+    public Bytes readContent(int size, Runnable onArrival) throws IOException {
       return incoming.take();
     }
 

@@ -6,6 +6,7 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.ReceiptCodec;
+import io.grapevine.network.wire.WireFields;
 import io.grapevine.network.wire.WorkCodec;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.network.wire.WorkMessage.Part;
@@ -40,14 +41,13 @@ import org.slf4j.LoggerFactory;
  * commit awards fifty jobs, they go in one frame, and their results come back in a few, with one
  * signature each.
  *
- * <p>Attempts hardly slow each other down, because all contents are small. An attempt with a large
- * one gets a <em>side stream</em>, which is a work stream with one channel. Safe for use by many
- * threads.
+ * <p>Attempts hardly slow each other down, because all contents are small. Anything larger is
+ * fetched from the {@link FileServer} of its sender. Safe for use by many threads.
  */
 final class WorkStream {
   private static final Logger LOG = LoggerFactory.getLogger(WorkStream.class);
 
-  /** The largest payload or result on a shared stream, in bytes. */
+  /** The largest payload or result on this stream, in bytes. */
   static final int MAX_CONTENT = SchedulerEffect.SendPayload.MAX_EARLY_SIZE;
 
   /** So many waiting messages show that the other end has stopped reading. */
@@ -80,7 +80,6 @@ final class WorkStream {
   private long latestChannel;
   private long sentAt = System.nanoTime();
   private boolean isHeartbeatDue;
-  private boolean isWriting;
   private boolean isRetired;
   private boolean isClosed;
 
@@ -181,13 +180,6 @@ final class WorkStream {
     }
   }
 
-  /** Waits until all that was sent has been written to the link, or the stream closes. */
-  synchronized void awaitWritten() throws InterruptedException {
-    while (!isClosed && (isWriting || !waiting.isEmpty())) {
-      wait();
-    }
-  }
-
   /** Waits for the end after {@link #close}, until a deadline by {@link System#nanoTime}. */
   void awaitEnd(long deadline) {
     try {
@@ -260,9 +252,7 @@ final class WorkStream {
         channel.receiver.receive(channel, part.message());
       }
     } catch (IOException failure) {
-      countIfMalformed(failure);
-      queue(new Waiting(new Channel(part.channel()), new WorkMessage.Reset(), NOTHING, null));
-      Objects.requireNonNull(channel).broke(failure);
+      Objects.requireNonNull(channel).fail(failure);
     }
     if (unread > MAX_CONTENT) {
       throw new IOException("a content was not read to its end");
@@ -319,8 +309,6 @@ final class WorkStream {
 
   /** Waits until there is something to write. Returns false at the end of the stream. */
   private synchronized boolean awaitNews() throws InterruptedException {
-    isWriting = false;
-    notifyAll();
     while (waiting.isEmpty() && !isHeartbeatDue && !isClosed) {
       wait(maxIdle.toMillis());
       if (channels.isEmpty() && System.nanoTime() - sentAt >= maxIdle.toNanos()) {
@@ -347,7 +335,6 @@ final class WorkStream {
       taken.add(waiting.remove());
       next.channel().queued--;
     }
-    isWriting = true;
     isHeartbeatDue = false;
     sentAt = System.nanoTime();
     return taken;
@@ -380,7 +367,7 @@ final class WorkStream {
       this.number = number;
     }
 
-    void deliverTo(@Nullable Receiver attempt) {
+    void deliverTo(Receiver attempt) {
       receiver = attempt;
     }
 
@@ -471,6 +458,13 @@ final class WorkStream {
       return wasOpen;
     }
 
+    /** Breaks the channel at both ends. */
+    void fail(IOException failure) {
+      countIfMalformed(failure);
+      queue(new Waiting(new Channel(number), new WorkMessage.Reset(), NOTHING, null));
+      broke(failure);
+    }
+
     private void broke(IOException failure) {
       if (drop() && receiver != null) {
         receiver.broke(failure);
@@ -478,14 +472,15 @@ final class WorkStream {
     }
 
     /** Reads the content of the message that is being delivered. */
-    Bytes readContent(Downloads.Rest rest) throws IOException {
-      long size = unread;
+    Bytes readContent() throws IOException {
+      WireFields.require(unread <= MAX_CONTENT, "a content is too large for a work stream");
+      int size = (int) unread;
       // After a failure the start of the next frame is unknown, so the stream has to end.
       unread = Long.MAX_VALUE;
       Bytes content =
-          rest.offset() + size == 0
+          size == 0
               ? NOTHING
-              : Objects.requireNonNull(link).readContent(size, rest, WorkStream.this::heard);
+              : Objects.requireNonNull(link).readContent(size, WorkStream.this::heard);
       unread = 0;
       return content;
     }

@@ -1,5 +1,6 @@
 package io.grapevine.work;
 
+import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
@@ -7,7 +8,6 @@ import io.grapevine.job.TraceParent;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -29,6 +29,7 @@ public interface WorkContext {
 
   /**
    * The payload as the client sent it. It may have any size: read it by {@code bytes().stream()}.
+   * If it is JSON with files, {@code files()} has those.
    */
   Content payload();
 
@@ -85,21 +86,17 @@ public interface WorkContext {
   OutputStream output(String mediaType);
 
   /**
-   * Moves the payload into a new file, so that it takes its room on the disk only once. Its bytes
-   * cannot be read from {@link #payload} afterwards.
+   * An empty folder for this attempt alone, which is created at the first call and deleted
+   * afterwards.
    */
-  default void movePayload(Path file) throws IOException {
-    Files.copy(payload().bytes().stream(), file);
-  }
+  Path folder() throws IOException;
 
-  /**
-   * Makes a file the result, if possible without a copy. The handler may then delete the file, but
-   * must not change it.
-   */
-  default WorkResult resultFrom(Path file, String mediaType)
-      throws IOException, InterruptedException {
-    Files.copy(file, output(mediaType));
-    return WorkResult.WRITTEN;
+  /** Takes the blobs of a result, so that they need not be copied when the handler returns. */
+  FileFolder.Scope blobs();
+
+  /** Makes a file's bytes the result, if possible by moving the file away. */
+  default WorkResult resultFrom(Path file, String mediaType) throws IOException {
+    return new WorkResult(Content.of(mediaType, blobs().adopt(file)));
   }
 
   /**

@@ -1,5 +1,8 @@
 package io.grapevine.coordination;
 
+import static io.grapevine.testing.JobSamples.blob;
+import static io.grapevine.testing.JobSamples.files;
+import static io.grapevine.testing.JobSamples.readFiles;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -10,15 +13,16 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Blob;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.testing.JobSamples;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -45,12 +49,8 @@ class ChildListTest {
             new Child(JobSamples.ECHO, content("text/plain", ""), JobOptions.DEFAULTS),
             new Child(
                 JobSamples.ECHO, content(Content.JSON, "{}"), JobOptions.DEFAULTS, true, "texts"));
-    ByteArrayOutputStream list = new ByteArrayOutputStream();
-    for (Child child : children) {
-      ChildList.write(child, list);
-    }
 
-    assertThat(read(Content.of(ListTypes.CHILDREN, list.toByteArray()))).isEqualTo(children);
+    assertThat(read(ChildList.of(children))).isEqualTo(children);
   }
 
   @Test
@@ -110,6 +110,38 @@ class ChildListTest {
   void endlessLineIsMalformed() {
     assertThatExceptionOfType(ChildList.MalformedListException.class)
         .isThrownBy(() -> read(content(ListTypes.ITEMS, "1".repeat(2 * ChildList.MAX_ITEM_SIZE))));
+  }
+
+  @Test
+  void listHasASharedFileOnceAndEachChildGetsItsOwnFiles() throws IOException {
+    List<Content> payloads =
+        new ArrayList<>(List.of(Content.ofFile("b.png", "image/png", blob(200))));
+    IntStream.range(0, 70).forEach(size -> payloads.add(files(blob(size), blob(100))));
+
+    Content list =
+        ChildList.of(
+            payloads.stream()
+                .map(it -> new Child(JobSamples.ECHO, it, JobOptions.DEFAULTS))
+                .toList());
+
+    assertThat(list.files()).hasSize(72);
+    assertThat(read(list))
+        .extracting(Child::payload)
+        .zipSatisfy(
+            payloads,
+            (got, sent) -> {
+              assertThat(got.fingerprint()).isEqualTo(sent.fingerprint());
+              assertThat(readFiles(got)).isEqualTo(readFiles(sent));
+            });
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"'/0':1", "'/0':32", "'/0':-1", "'/0':null", "'/1':0", "'0':0", "'':0,'/0':0"})
+  void entryWithAWrongFileOrPlaceIsMalformed(String members) {
+    Blob line = content(Content.JSON, "{'payload':[null],'files':{" + members + "}}").body();
+    assertThatExceptionOfType(ChildList.MalformedListException.class)
+        .isThrownBy(() -> read(Content.of(ListTypes.CHILDREN, line, files(blob(1)).files())));
   }
 
   /** Opens the list anew for each entry, as a parent does for each portion. */

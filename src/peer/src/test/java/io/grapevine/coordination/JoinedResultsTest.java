@@ -1,13 +1,22 @@
 package io.grapevine.coordination;
 
+import static io.grapevine.testing.JobSamples.blob;
+import static io.grapevine.testing.JobSamples.file;
+import static io.grapevine.testing.JobSamples.files;
+import static io.grapevine.testing.JobSamples.readFiles;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.machine.Spool;
+import io.grapevine.coordination.machine.DiskRoom;
+import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.job.Content;
+import io.grapevine.job.FileEntry;
+import io.grapevine.job.FileList;
+import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.testing.PeerSettings;
 import java.io.IOException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -17,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class JoinedResultsTest {
   private static final Content NONE = json("null");
 
-  @AutoClose private final Spool.Scope spool = PeerSettings.spool().open();
+  @AutoClose private final FileFolder.Scope scope = PeerSettings.folder().open(DiskRoom::forFiles);
 
   @Test
   void jsonResultsBecomeAnArray() throws IOException {
@@ -34,50 +43,37 @@ class JoinedResultsTest {
   @ParameterizedTest
   @ValueSource(strings = {"", "1,2", "1 2", "1],'admin':[true", "['a", "\uFEFF1"})
   void resultThatIsNotOneValueShiftsNoOther(String text) throws IOException {
-    assertThat(join(null, NONE, json(text), json("7")).bytes().text())
-        .contains("\r\n\r\n[null,7]\r\n", "name=\"0\"");
+    Content all = join(null, NONE, json(text), json("7"));
+    assertThat(all.bytes().text()).isEqualTo("[null,7]");
+    assertThat(all.files()).extracting(FileEntry::place).containsExactly("/0");
+    assertThat(readFiles(all)).containsExactly(json(text).body());
   }
 
   @Test
-  void filesAndArgumentsThatAreAFormBecomeParts() throws IOException {
-    String large = "x".repeat(3 * Bytes.MAX_PIECE);
-    Content form =
+  void filesOfResultsAndArgumentsGetTheirPlacesWithoutBeingRead() throws IOException {
+    Blob unreadable = blob(Bytes.MAX_PIECE + 1).from(Blob.Source.NONE);
+    Content arguments =
+        Content.of(
+            Content.JSON, json("{'x':null}").body(), FileList.of(List.of(file("/x", unreadable))));
+
+    Content all =
         join(
-            "a b",
-            Content.of("multipart/form-data;boundary=x", "inner".getBytes(UTF_8)),
-            json("1"),
-            Content.of("image/png", large.getBytes(UTF_8)));
+            "a/b",
+            arguments,
+            files(unreadable),
+            Content.ofFile("b.json", Content.JSON, unreadable),
+            Content.of("image/png", unreadable));
 
-    String boundary = form.mediaType().replace("multipart/form-data;boundary=", "");
-    assertThat(
-            new String(form.bytes().stream().readAllBytes(), UTF_8)
-                .replace(boundary, "B")
-                .replace(large, "large"))
-        .isEqualTo(
-            """
-            --B
-            Content-Disposition: form-data; name="$"
-            Content-Type: application/json
-
-            {"a b":[1,null]}
-            --B
-            Content-Disposition: form-data; name="a%20b/1"; filename="result"
-            Content-Type: image/png
-
-            large
-            --B
-            Content-Disposition: form-data; name="$arguments"; filename="result"
-            Content-Type: multipart/form-data;boundary=x
-
-            inner
-            --B--
-            """
-                .replace("\n", "\r\n"));
+    FilePlaces.check(all);
+    assertThat(all.body()).isEqualTo(json("{'a/b':[[null],null,null],'x':null}").body());
+    assertThat(all.files())
+        .extracting(it -> it.place() + " " + it.name())
+        .containsExactly("/a~1b/0/0 a.bin", "/a~1b/1 b.json", "/a~1b/2 bytes", "/x a.bin");
   }
 
   private Content join(@Nullable String member, Content arguments, Content... results)
       throws IOException {
-    try (JoinedResults joined = new JoinedResults(spool, member)) {
+    try (JoinedResults joined = new JoinedResults(scope, member)) {
       for (Content result : results) {
         joined.add(result);
       }

@@ -31,7 +31,7 @@ class BidReceiverTest {
           new NetworkContext(
               network,
               new NetworkConfig(
-                  PeerSettings.spool(), Set.of(FRIEND), Networks.NO_RESTRICTIONS, true),
+                  PeerSettings.folder(), Set.of(FRIEND), Networks.NO_RESTRICTIONS, true),
               events,
               new NetworkObserver() {
                 @Override

@@ -1,80 +1,64 @@
 package io.grapevine.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.job.data.Bytes;
+import io.grapevine.coordination.machine.BlobWriter;
+import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.job.data.Blob;
+import io.grapevine.network.Downloads.Wanted;
 import io.grapevine.testing.JobSamples;
-import java.io.ByteArrayInputStream;
+import io.grapevine.testing.PeerSettings;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.SequenceInputStream;
-import java.util.Random;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class DownloadsTest {
-  private static final int SIZE = 400_000;
-
-  private final byte[] whole = new byte[SIZE];
-  private final Downloads downloads = new Downloads(Networks.CONFIG.spool());
-
-  DownloadsTest() {
-    new Random(1).nextBytes(whole);
-  }
+  private static final Blob WHOLE = JobSamples.blob(400_000);
+  private final Downloads downloads = new Downloads();
+  private final FileFolder.Scope scope = PeerSettings.folder().of(JobSamples.job(1));
 
   @Test
-  void contentContinuesAfterEachCut() throws IOException {
-    for (int end : new int[] {1, 200_000, SIZE - 1}) {
-      cut(1, end);
-      assertThat(rest(1).offset()).isEqualTo(end);
+  void blobContinuesAfterEachCut() throws IOException {
+    for (long end : new long[] {1, 200_000, WHOLE.size()}) {
+      cut(from(1), end);
+      assertThat(downloads.remaining(from(1))).isEqualTo(WHOLE.size() - end);
     }
-    assertThat(read(rest(1), SIZE).stream()).hasBinaryContent(whole);
-    assertThat(rest(1).offset()).isZero();
+    assertThat(downloads.resume(from(1), scope).finish().bytes().array())
+        .isEqualTo(WHOLE.bytes().array());
+    assertThat(downloads.remaining(from(1))).isEqualTo(WHOLE.size());
   }
 
   @Test
-  void bytesOfTwoOverlappingStreamsAreKeptOnce() throws IOException {
-    cut(1, 1_000);
-    Downloads.Rest successor = rest(1);
-    cut(1, 200_000);
-    assertThat(read(successor, SIZE).stream()).hasBinaryContent(whole);
+  void blobIsClaimedByOneFetchAtATime() throws InterruptedException {
+    List<Wanted> both = List.of(from(1), from(2));
+    List<Wanted> first = downloads.claim(List.of(from(1)));
+    assertThat(downloads.claim(both)).containsExactly(from(2));
+    downloads.release(first);
+    assertThat(downloads.claim(both)).containsExactly(from(1));
   }
 
   @Test
-  void beginningBelongsToOneSenderJobAndContent() {
-    cut(1, 1_000);
-    assertThat(rest(2).offset()).isZero();
-    assertThat(downloads.restOf(JobSamples.peer(2), JobSamples.job(1), "content").offset())
-        .isZero();
-    assertThat(downloads.restOf(JobSamples.peer(1), JobSamples.job(1), "other").offset()).isZero();
+  void beginningBelongsToOneSender() throws IOException {
+    cut(from(1), 1_000);
+    assertThat(downloads.resume(from(2), scope).size()).isZero();
   }
 
   @Test
   void oldestOfTooManyBrokenDownloadsBeginsAnew() throws IOException {
-    cut(0, 1_000);
-    Downloads.Rest stale = rest(0);
-    for (int job = 1; job <= 32; job++) {
-      cut(job, 1_000);
+    for (int sender = 0; sender <= 32; sender++) {
+      cut(from(sender), 1_000);
     }
-    assertThatThrownBy(() -> read(stale, SIZE)).hasMessageContaining("is gone");
-    assertThat(read(rest(0), SIZE).stream()).hasBinaryContent(whole);
+    assertThat(downloads.resume(from(0), scope).size()).isZero();
+    assertThat(downloads.resume(from(1), scope).size()).isEqualTo(1_000);
   }
 
-  private Downloads.Rest rest(int job) {
-    return downloads.restOf(JobSamples.peer(1), JobSamples.job(job), "content");
+  private static Wanted from(int sender) {
+    return new Wanted(JobSamples.peer(sender), WHOLE.digest(), WHOLE.size());
   }
 
-  private void cut(int job, int end) {
-    assertThatThrownBy(() -> read(rest(job), end)).isInstanceOf(IOException.class);
-  }
-
-  /** Reads from a stream that breaks at this position. */
-  private Bytes read(Downloads.Rest rest, int end) throws IOException {
-    InputStream broken = InputStream.nullInputStream();
-    broken.close();
-    int from = (int) rest.offset();
-    return rest.read(
-        new SequenceInputStream(new ByteArrayInputStream(whole, from, end - from), broken),
-        SIZE - from);
+  private void cut(Wanted key, long end) throws IOException {
+    BlobWriter writer = downloads.resume(key, scope);
+    writer.write(WHOLE.bytes().slice(writer.size(), end).array());
+    downloads.keep(key, writer);
   }
 }

@@ -160,7 +160,7 @@ abstract class HostilePeersContract {
     meet();
     try (RawWorkStream stream =
         new RawWorkStream(hostile.open(worker.id(), Topics.WORK_PROTOCOL))) {
-      stream.send(new WorkMessage.Payload("text/plain", FOUR_GIB, null));
+      stream.send(new WorkMessage.Payload("text/plain", FOUR_GIB, 0, null));
       assertThatThrownBy(stream::read).isInstanceOf(IOException.class);
     }
     jobIsDone();
@@ -249,7 +249,7 @@ abstract class HostilePeersContract {
         hostile.award(attempt, placed.bid().reservation(), PAYLOAD.size(), PAYLOAD);
     RawWorkStream first = new RawWorkStream(hostile.open(worker.id(), Topics.WORK_PROTOCOL));
     first.send(award);
-    assertThat(first.read()).isEqualTo(new WorkMessage.Confirmation(false, 0));
+    assertThat(first.read()).isEqualTo(new WorkMessage.Confirmation(false));
     first.sendPayload(PAYLOAD);
     hasStarted.await();
     first.reset();
@@ -258,7 +258,7 @@ abstract class HostilePeersContract {
 
     RawWorkStream second = new RawWorkStream(hostile.open(worker.id(), Topics.WORK_PROTOCOL));
     second.send(award);
-    assertThat(second.read()).isEqualTo(new WorkMessage.Confirmation(true, 0));
+    assertThat(second.read()).isEqualTo(new WorkMessage.Confirmation(true));
     assertThat(second.read()).isInstanceOf(WorkMessage.Result.class);
     assertThat(second.contents).containsExactly(PAYLOAD.bytes());
     Receipt receipt =
@@ -335,12 +335,12 @@ abstract class HostilePeersContract {
 
   /** Delivers without a word about the award. */
   private static void rush(RawWorkStream stream) throws IOException {
-    stream.send(new WorkMessage.Result("text/plain", 0, Duration.ZERO));
+    stream.send(new WorkMessage.Result("text/plain", 0, 0, Duration.ZERO));
   }
 
   /** Takes the job and delivers something else than what its receipt says. */
   private void cheat(RawWorkStream stream, WorkMessage.Award award) throws IOException {
-    stream.send(new WorkMessage.Confirmation(false, 0));
+    stream.send(new WorkMessage.Confirmation(false));
     WorkMessage.Payload payload = (WorkMessage.Payload) stream.read();
 
     Receipt receipt =

@@ -89,7 +89,7 @@ class HostileWorkerTest {
     context =
         new NetworkContext(
             new PeerNetwork(victim.host(), new DirectGossip(), Optional.empty()),
-            new NetworkConfig(PeerSettings.spool(), Set.of(), permissions, true),
+            new NetworkConfig(PeerSettings.folder(), Set.of(), permissions, true),
             events,
             NetworkObserver.NONE,
             JobTracing.NONE);
@@ -139,7 +139,7 @@ class HostileWorkerTest {
 
   @Test
   void awardNeverReachesTheWorker() throws Exception {
-    new IncomingAttempts(context).start();
+    new IncomingAttempts(context, new FileServer(context)).start();
     Content payload = Content.of("text/plain", new byte[1]);
 
     try (var stream = new RawWorkStream(hostile.open(victim, Topics.WORK_PROTOCOL))) {

@@ -18,9 +18,9 @@ class IncomingAttemptsTest {
     try (PeerNetwork network = Networks.OWN.start()) {
       var context =
           new NetworkContext(
-              network, Networks.CONFIG, events, NetworkObserver.NONE, JobTracing.NONE);
+              network, Networks.config(), events, NetworkObserver.NONE, JobTracing.NONE);
 
-      new IncomingAttempts(context).confirm(assignment, false);
+      new IncomingAttempts(context, new FileServer(context)).confirm(assignment, false);
     }
 
     assertThat(events.workerEvents).containsExactly(new WorkerEvent.RequesterLost(assignment));

@@ -14,6 +14,7 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.testing.JobSamples;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -128,9 +129,11 @@ abstract class JobNetworkContract {
 
   @Test
   void largePayloadsGoThereAndBackAtOnceAndOffTheHeap() throws Exception {
+    // A result that equals its payload would not be sent back.
     worker(
         payload ->
-            payload.bytes().heapSize() == 0 ? payload : Content.of("text/plain", new byte[0]));
+            JobSamples.content(
+                payload.bytes().heapSize() == 0 ? payload.bytes().text() + "!" : ""));
     String large = "0123456789abcdef".repeat(1 << 16);
     List<JobId> jobs =
         Stream.generate(() -> requester.submit(ScriptedRunner.ECHO, large, null)).limit(4).toList();
@@ -138,7 +141,7 @@ abstract class JobNetworkContract {
       assertThat(requester.finished(job).status()).isEqualTo(JobStatus.SUCCEEDED);
       Bytes result = requester.coordination.store().result(job).orElseThrow().bytes();
       assertThat(result.heapSize()).isZero();
-      assertThat(result.text().equals(large)).as("the result is the payload").isTrue();
+      assertThat(result.text().equals(large + "!")).as("the result has the payload").isTrue();
     }
   }
 

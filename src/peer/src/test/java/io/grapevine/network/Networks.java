@@ -1,5 +1,6 @@
 package io.grapevine.network;
 
+import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.libp2p.discovery.Discovery;
 import io.grapevine.libp2p.discovery.DiscoveryConfig;
 import io.grapevine.libp2p.gossip.config.GossipConfig;
@@ -23,13 +24,19 @@ public interface Networks {
   PeerPermissions NO_RESTRICTIONS =
       new PeerPermissions(KeyPair.fromSeed(new byte[32]).peerId(), OPEN, Set.of(), null);
 
-  /** The limits of a peer without settings. */
-  NetworkConfig CONFIG = new NetworkConfig(PeerSettings.spool(), Set.of(), NO_RESTRICTIONS, true);
-
   /** On the own stack. */
   Networks OWN = () -> own(KeyPair.generate(new SecureRandom()));
 
   PeerNetwork start() throws IOException;
+
+  /** The limits of a peer without settings, with a folder of its own. */
+  static NetworkConfig config() {
+    return config(PeerSettings.folder());
+  }
+
+  static NetworkConfig config(FileFolder folder) {
+    return new NetworkConfig(folder, Set.of(), NO_RESTRICTIONS, true);
+  }
 
   /** On the own stack, for a peer that may come back. */
   static PeerNetwork own(KeyPair identity) throws IOException {

@@ -11,6 +11,7 @@ import static org.awaitility.Awaitility.await;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Content;
 import io.grapevine.job.LogPiece;
+import io.grapevine.job.Progress;
 import io.grapevine.job.Usage;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.libp2p.fuzz.TestKeys;
@@ -88,7 +89,7 @@ class OutgoingAttemptsTest {
   void resultWithWrongBytesOrWithoutAnEntryHarmsNoOther() throws Exception {
     List<Part> awards = confirmed(3);
     shared.send(
-        each(awards, new WorkMessage.Result(PAYLOAD.mediaType(), PAYLOAD.size(), Duration.ZERO)),
+        each(awards, new WorkMessage.Result(PAYLOAD.mediaType(), PAYLOAD.size(), 0, Duration.ZERO)),
         receipts(fixture.worker.host.keyPair(), awards.subList(1, 3)));
     shared.write(PAYLOAD.bytes());
     shared.write(Bytes.wrap(new byte[(int) PAYLOAD.size()]));
@@ -200,33 +201,15 @@ class OutgoingAttemptsTest {
   }
 
   @Test
-  void largePayloadGetsASideStreamThatEndsWithItsAttempt() throws Exception {
-    fixture.dial(attempt(1), LARGE);
-    fixture.sendPayload(attempt(1), LARGE);
-    RawWorkStream side = fixture.stream();
-    fixture.award(attempt(2));
-    assertThat(readAward(shared).onSideStream()).isFalse();
-
-    fixture.deliver(side, readAward(side), LARGE);
-    assertThat(fixture.result(attempt(1)).digest()).isEqualTo(LARGE.digest());
-    fixture.attempts.with(attempt(1), OutgoingAttempt::acknowledge);
-    assertThat(side.read()).isEqualTo(new WorkMessage.Acknowledgement());
-    assertThatThrownBy(side::read).isInstanceOf(IOException.class);
-  }
-
-  @Test
-  void largeResultIsFetchedOnASideStreamAndKeepsItsSlot() throws Exception {
-    shared.send(
-        each(confirmed(1), new WorkMessage.LargeResult(OutgoingFixture.SLOT_TIME)), NOTHING);
-    RawWorkStream side = fixture.stream();
-    var award = (WorkMessage.Award) side.read();
-    assertThat(award.onSideStream()).isTrue();
-    fixture.deliver(side, award, LARGE);
+  void largeResultIsFetchedAndKeepsItsSlot() throws Exception {
+    fixture.award(attempt(1));
+    fixture.deliver(shared, readAward(shared), LARGE);
+    fixture.worker.files.serve(LARGE.body());
 
     assertThat(fixture.events.nextOfAttempt())
         .isEqualTo(new AttemptEvent.AwardConfirmed(attempt(1)));
     assertThat(fixture.events.nextOfAttempt())
-        .isEqualTo(new AttemptEvent.ResultAnnounced(attempt(1), true));
+        .isEqualTo(new AttemptEvent.ResultAnnounced(attempt(1), true, false));
     var received = (AttemptEvent.ResultReceived) fixture.events.nextOfAttempt();
     assertThat(received.result().digest()).isEqualTo(LARGE.digest());
     assertThat(received.slotFor()).isEqualTo(OutgoingFixture.SLOT_TIME);
@@ -237,7 +220,7 @@ class OutgoingAttemptsTest {
     shared.send(
         each(
             confirmed(1),
-            new WorkMessage.Result("text/plain", WorkStream.MAX_CONTENT + 1, Duration.ZERO)),
+            new WorkMessage.Result("text/plain", WorkStream.MAX_CONTENT + 1, 0, Duration.ZERO)),
         NOTHING);
     assertThat(fixture.events.nextOfAttempt())
         .isInstanceOf(AttemptEvent.InvalidResultReceived.class);
@@ -246,7 +229,7 @@ class OutgoingAttemptsTest {
   @Test
   void resultThatIsCutOffIsInvalid() throws Exception {
     shared.send(
-        each(confirmed(1), new WorkMessage.Result("text/plain", 100, Duration.ZERO)), NOTHING);
+        each(confirmed(1), new WorkMessage.Result("text/plain", 100, 0, Duration.ZERO)), NOTHING);
     shared.write(PAYLOAD.bytes());
     shared.close();
     assertThat(fixture.events.nextOfAttempt())
@@ -258,7 +241,7 @@ class OutgoingAttemptsTest {
     fixture.award(attempt(1));
     fixture.deliver(shared, readAward(shared), PAYLOAD);
     fixture.result(attempt(1));
-    shared.send(new WorkMessage.LargeResult(Duration.ZERO));
+    shared.send(new WorkMessage.Progressed(new Progress(1, "")));
     assertThat(shared.read()).isEqualTo(new WorkMessage.Reset());
     assertThat(fixture.events.schedulerEvents).isEmpty();
   }
@@ -286,7 +269,7 @@ class OutgoingAttemptsTest {
         shared.readParts(2 * count).stream()
             .filter(part -> part.message() instanceof WorkMessage.Award)
             .toList();
-    shared.send(each(awards, new WorkMessage.Confirmation(false, 0)), NOTHING);
+    shared.send(each(awards, new WorkMessage.Confirmation(false)), NOTHING);
     for (int number = 1; number <= count; number++) {
       assertThat(fixture.events.nextOfAttempt())
           .isEqualTo(new AttemptEvent.AwardConfirmed(attempt(number)));
@@ -316,7 +299,7 @@ class OutgoingAttemptsTest {
 
   private void sendResults(List<Part> awards, Bytes receipts) throws IOException {
     shared.send(
-        each(awards, new WorkMessage.Result(PAYLOAD.mediaType(), PAYLOAD.size(), Duration.ZERO)),
+        each(awards, new WorkMessage.Result(PAYLOAD.mediaType(), PAYLOAD.size(), 0, Duration.ZERO)),
         receipts);
     for (int i = 0; i < awards.size(); i++) {
       shared.write(PAYLOAD.bytes());

@@ -3,6 +3,7 @@ package io.grapevine.network;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
@@ -11,7 +12,7 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Usage;
 import io.grapevine.job.data.Bytes;
-import io.grapevine.job.data.KeyedDigest;
+import io.grapevine.job.data.Digest;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.peer.PeerId;
@@ -43,6 +44,7 @@ final class OutgoingFixture implements AutoCloseable {
   final RecordedEvents events = new RecordedEvents();
   final PeerNetwork network = Networks.OWN.start();
   final RawPeer worker;
+  final FileFolder folder;
   final OutgoingAttempts attempts;
 
   /** The requester takes a permit before it opens a stream. */
@@ -54,15 +56,16 @@ final class OutgoingFixture implements AutoCloseable {
   private final CountDownLatch isOver = new CountDownLatch(1);
 
   OutgoingFixture() throws IOException {
-    this(new RawPeer(), Networks.CONFIG);
+    this(new RawPeer(), Networks.config());
   }
 
   OutgoingFixture(RawPeer worker, NetworkConfig config) throws IOException {
     this.worker = worker;
-    attempts =
-        new OutgoingAttempts(
-            new NetworkContext(network, config, events, NetworkObserver.NONE, JobTracing.NONE),
-            this::open);
+    folder = config.folder();
+    var context =
+        new NetworkContext(network, config, events, NetworkObserver.NONE, JobTracing.NONE);
+    attempts = new OutgoingAttempts(context, new FileServer(context), this::open);
+    attempts.files.start();
     worker.serve(Topics.WORK_PROTOCOL, this::serve);
     network.host().connect(worker.id(), worker.host.addresses(), PATIENT);
   }
@@ -143,19 +146,13 @@ final class OutgoingFixture implements AutoCloseable {
 
   /** Confirms the award and returns a result. */
   void deliver(RawWorkStream stream, WorkMessage.Award award, Content result) throws IOException {
-    KeyedDigest digest = new KeyedDigest(award.digestKey());
-    digest.add(result.bytes());
+    Digest digest = result.fingerprint().keyed(award.digestKey());
     Usage usage = new Usage(Duration.ofMillis(1), award.payloadSize(), result.size());
     var receipt =
         SignedReceipts.seal(
-            worker.host.keyPair(),
-            award.attempt(),
-            network.host().peerId(),
-            digest.finish(),
-            usage);
-    stream.send(new WorkMessage.Confirmation(false, 0));
-    Bytes rest = result.bytes().slice(award.resultOffset(), result.size());
-    stream.sendResult(Content.of(result.mediaType(), rest.array()), receipt.envelope());
+            worker.host.keyPair(), award.attempt(), network.host().peerId(), digest, usage);
+    stream.send(new WorkMessage.Confirmation(false));
+    stream.sendResult(result, receipt.envelope(), SLOT_TIME);
   }
 
   /** Waits for the confirmation and the result of an attempt. */
@@ -165,7 +162,7 @@ final class OutgoingFixture implements AutoCloseable {
       boolean isExpected =
           event instanceof AttemptEvent.AwardConfirmed
               || event instanceof AttemptEvent.HeartbeatReceived
-              || event.equals(new AttemptEvent.ResultAnnounced(attempt, true));
+              || event.equals(new AttemptEvent.ResultAnnounced(attempt, true, false));
       if (!isExpected) {
         throw new AssertionError("no result but " + event);
       }

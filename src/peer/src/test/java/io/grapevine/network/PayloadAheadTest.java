@@ -1,16 +1,15 @@
 package io.grapevine.network;
 
 import static io.grapevine.network.OutgoingFixture.PAYLOAD;
-import static io.grapevine.network.RawWorkStream.NOTHING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Content;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
+import io.grapevine.testing.JobSamples;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -39,8 +38,8 @@ class PayloadAheadTest {
     assertThat(stream.read()).isInstanceOf(WorkMessage.Award.class);
     assertThat(stream.read()).isInstanceOf(WorkMessage.Award.class);
 
-    stream.send(new WorkMessage.Confirmation(false, 0));
-    assertThat(stream.read()).isEqualTo(new WorkMessage.Payload("text/plain", 7, null));
+    stream.send(new WorkMessage.Confirmation(false));
+    assertThat(stream.read()).isEqualTo(new WorkMessage.Payload("text/plain", 7, 0, null));
     assertThat(stream.contents).containsExactly(PAYLOAD.bytes());
 
     requester.award(OutgoingFixture.attempt(3));
@@ -53,7 +52,7 @@ class PayloadAheadTest {
     requester.dial(ATTEMPT, PAYLOAD);
     RawWorkStream stream = requester.stream();
     assertThat(stream.read()).isInstanceOf(WorkMessage.Award.class);
-    stream.send(new WorkMessage.Confirmation(true, 0));
+    stream.send(new WorkMessage.Confirmation(true));
     assertThat(events.nextOfAttempt()).isEqualTo(new AttemptEvent.AwardConfirmed(ATTEMPT));
 
     requester.sendPayload(ATTEMPT, PAYLOAD);
@@ -66,7 +65,7 @@ class PayloadAheadTest {
   void declineMeansThatNothingHasBegunThoughThePayloadWasSent() throws Exception {
     RawWorkStream stream = awarded();
     stream.send(new WorkMessage.Decline(DeclineReason.NO_BID, "no"));
-    stream.send(new WorkMessage.Confirmation(false, 0));
+    stream.send(new WorkMessage.Confirmation(false));
     assertThat(events.nextOfAttempt())
         .isEqualTo(new AttemptEvent.AwardDeclined(ATTEMPT, DeclineReason.NO_BID, "no"));
     assertThat(events.schedulerEvents).isEmpty();
@@ -75,27 +74,26 @@ class PayloadAheadTest {
   @Test
   void resultBeforeTheConfirmationEndsTheAttempt() throws Exception {
     RawWorkStream stream = awarded();
-    stream.send(new WorkMessage.Result("text/plain", 0, Duration.ZERO));
+    stream.send(new WorkMessage.Result("text/plain", 0, 0, Duration.ZERO));
     assertThat(events.nextOfAttempt()).isInstanceOf(AttemptEvent.DialFailed.class);
   }
 
   @Test
   void largeResultRenewsTheLeaseWhileItComes() throws Exception {
     requester.lease = Duration.ofMillis(200);
-    requester.dial(ATTEMPT, Content.of("text/plain", new byte[WorkStream.MAX_CONTENT + 1]));
+    requester.dial(ATTEMPT, PAYLOAD);
     RawWorkStream stream = requester.stream();
-    stream.read();
-    stream.send(
-        List.of(
-            new WorkMessage.Part(1, new WorkMessage.Confirmation(true, 0)),
-            new WorkMessage.Part(1, new WorkMessage.Result("text/plain", 1 << 24, Duration.ZERO))),
-        NOTHING);
+    requester.deliver(
+        stream, (WorkMessage.Award) stream.read(), JobSamples.files(JobSamples.blob(1 << 20)));
+    RawFiles.Request request = requester.worker.files.next();
+    events.schedulerEvents.removeIf(AttemptEvent.HeartbeatReceived.class::isInstance);
     assertThat(events.nextOfAttempt()).isEqualTo(new AttemptEvent.AwardConfirmed(ATTEMPT));
-    assertThat(events.nextOfAttempt()).isEqualTo(new AttemptEvent.ResultAnnounced(ATTEMPT, true));
+    assertThat(events.nextOfAttempt())
+        .isEqualTo(new AttemptEvent.ResultAnnounced(ATTEMPT, true, false));
     await()
         .until(
             () -> {
-              stream.write(PAYLOAD.bytes());
+              request.send(PAYLOAD.bytes());
               return events.schedulerEvents.size() > 1;
             });
     assertThat(events.nextOfAttempt()).isEqualTo(new AttemptEvent.HeartbeatReceived(ATTEMPT, null));

@@ -42,6 +42,7 @@ public final class RawPeer implements AutoCloseable {
   public final Host host = Networks.host();
   final PubSub pubSub = PubSub.start(host, GossipConfig.DEFAULT, PubSubObserver.NOOP);
   final BlockingQueue<BidMessage> bids = new LinkedBlockingQueue<>();
+  final RawFiles files = new RawFiles(this);
 
   public RawPeer() throws IOException {}
 
@@ -107,15 +108,13 @@ public final class RawPeer implements AutoCloseable {
         JobSamples.credential(id()),
         ScriptedRunner.ECHO,
         payloadSize,
-        payload.digest(),
+        payload.fingerprint(),
         DIGEST_KEY,
         Duration.ofSeconds(30),
         Duration.ofSeconds(5),
         0,
         submitter,
         false,
-        false,
-        0,
         0,
         Map.of());
   }
@@ -146,6 +145,7 @@ public final class RawPeer implements AutoCloseable {
 
   @Override
   public void close() {
+    files.close();
     pubSub.close();
     host.close();
   }

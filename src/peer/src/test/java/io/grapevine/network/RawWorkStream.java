@@ -1,8 +1,7 @@
 package io.grapevine.network;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
 import io.grapevine.job.Content;
+import io.grapevine.job.PackedContent;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.multiformats.LengthPrefixed;
@@ -10,8 +9,6 @@ import io.grapevine.network.wire.WorkCodec;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.network.wire.WorkMessage.Part;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.SequenceInputStream;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -51,14 +48,31 @@ final class RawWorkStream implements AutoCloseable {
   }
 
   void sendPayload(Content payload) throws IOException {
-    send(new WorkMessage.Payload(payload.mediaType(), payload.size(), null));
-    write(payload.bytes());
+    Bytes bytes = wireBytes(payload);
+    send(new WorkMessage.Payload(payload.mediaType(), bytes.size(), ticket(payload), null));
+    write(bytes);
   }
 
   void sendResult(Content result, Bytes receipt) throws IOException {
-    var message = new WorkMessage.Result(result.mediaType(), result.size(), Duration.ZERO);
+    sendResult(result, receipt, Duration.ZERO);
+  }
+
+  void sendResult(Content result, Bytes receipt, Duration slotFor) throws IOException {
+    Bytes bytes = wireBytes(result);
+    var message = new WorkMessage.Result(result.mediaType(), bytes.size(), ticket(result), slotFor);
     send(List.of(new Part(channel, message)), receipt);
-    write(result.bytes());
+    write(bytes);
+  }
+
+  private static long ticket(Content content) {
+    return FileServer.needsTicket(content) ? RawFiles.TICKET : 0;
+  }
+
+  /** No file comes with a manifest, however small it is. */
+  private static Bytes wireBytes(Content content) {
+    return FileServer.needsTicket(content)
+        ? Bytes.wrap(PackedContent.pack(content))
+        : content.bytes();
   }
 
   void write(Bytes bytes) throws IOException {
@@ -107,17 +121,6 @@ final class RawWorkStream implements AutoCloseable {
 
   void reset() {
     stream.reset();
-  }
-
-  /**
-   * Leaves the beginning of a large content behind. A real reset would drop an unknown part of it.
-   */
-  static void breakAfter(Bytes beginning, Downloads.Rest download) throws IOException {
-    InputStream broken = InputStream.nullInputStream();
-    broken.close();
-    assertThatThrownBy(
-            () -> download.read(new SequenceInputStream(beginning.stream(), broken), 1 << 20))
-        .isInstanceOf(IOException.class);
   }
 
   @Override

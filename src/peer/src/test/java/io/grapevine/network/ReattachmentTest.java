@@ -36,10 +36,9 @@ class ReattachmentTest {
 
   private final RecordedEvents events = new RecordedEvents();
   private final PeerNetwork network = Networks.OWN.start();
-  private final IncomingAttempts attempts =
-      new IncomingAttempts(
-          new NetworkContext(
-              network, Networks.CONFIG, events, NetworkObserver.NONE, JobTracing.NONE));
+  private final NetworkContext context =
+      new NetworkContext(network, Networks.config(), events, NetworkObserver.NONE, JobTracing.NONE);
+  private final IncomingAttempts attempts = new IncomingAttempts(context, new FileServer(context));
   private final RawPeer requester = new RawPeer();
   private final Assignment assignment = new Assignment(requester.id(), ATTEMPT, RESERVATION);
 
@@ -170,8 +169,6 @@ class ReattachmentTest {
             0,
             null,
             false,
-            false,
-            0,
             0,
             Map.of()));
     return stream;

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.machine.DiskRoom;
-import io.grapevine.coordination.machine.Spool;
+import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.coordination.store.InMemoryJobStore;
 import io.grapevine.job.Contact;
 import io.grapevine.job.Content;
@@ -55,7 +55,11 @@ class SickPeersTest {
     var catalog = new HandlerCatalog(List.of(new ScriptedEcho(new EchoHandler(1), this::work)));
     var types = Map.of(ECHO, 1);
     var runner =
-        Runners.of(catalog, types, RunnerConfig.of(new Spool(folder, () -> workerDisk), 2));
+        Runners.of(
+            catalog,
+            types,
+            RunnerConfig.of(
+                new FileFolder(folder, false, () -> workerDisk), JobSamples.peer(0), 2));
     worker =
         TestPeer.of(Networks.OWN, setup -> setup.worker(Settings.worker(types).config(), runner));
     requester = TestPeer.of(Networks.OWN, setup -> setup.store(store));

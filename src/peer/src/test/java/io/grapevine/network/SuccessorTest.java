@@ -238,8 +238,6 @@ class SuccessorTest {
               0,
               null,
               false,
-              false,
-              0,
               0,
               Map.of()));
       stream.send(new WorkMessage.Cancel("stolen"));

@@ -11,6 +11,7 @@ import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.WorkTypeDescription;
+import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.coordination.store.InMemoryJobStore;
@@ -52,6 +53,7 @@ public final class TestPeer implements AutoCloseable {
 
   final PeerNetwork network;
   final Libp2pJobNetwork exchange;
+  final FileFolder folder;
   public final PeerCoordination coordination;
 
   /** Protocols and topics on which something was refused. */
@@ -64,13 +66,14 @@ public final class TestPeer implements AutoCloseable {
 
   private TestPeer(Networks networks, UnaryOperator<PeerComponentsBuilder> change)
       throws IOException {
-    this(networks, Networks.CONFIG, change);
+    this(networks, Networks.config(), change);
   }
 
   private TestPeer(
       Networks networks, NetworkConfig config, UnaryOperator<PeerComponentsBuilder> change)
       throws IOException {
     network = networks.start();
+    folder = config.folder();
     PeerNetwork watched = new PeerNetwork(network.host(), new WatchedGossip(), network.discovery());
     exchange = new Libp2pJobNetwork(watched, config, new Complaints(), JobTracing.NONE);
     PeerComponentsBuilder setup =
@@ -104,7 +107,7 @@ public final class TestPeer implements AutoCloseable {
     ScriptedRunner runner = new ScriptedRunner(payload -> payload);
     return new TestPeer(
         Networks.OWN,
-        new NetworkConfig(PeerSettings.spool(), Set.of(), Networks.NO_RESTRICTIONS, false),
+        new NetworkConfig(PeerSettings.folder(), Set.of(), Networks.NO_RESTRICTIONS, false),
         setup -> setup.worker(Settings.worker(runner.concurrency()).config(), runner));
   }
 
@@ -144,6 +147,15 @@ public final class TestPeer implements AutoCloseable {
     return new TestPeer(networks, change);
   }
 
+  /** A peer whose files arrive in this folder. */
+  static TestPeer of(
+      KeyPair identity, FileFolder folder, UnaryOperator<PeerComponentsBuilder> change)
+      throws IOException {
+    TestPeer peer = new TestPeer(() -> Networks.own(identity), Networks.config(folder), change);
+    folder.addPeer(peer.coordination::usesFilesOf);
+    return peer;
+  }
+
   /** A peer with SQLite in memory, which batches need. */
   public static TestPeer withStore(UnaryOperator<PeerComponentsBuilder> change) throws IOException {
     KeyPair identity = KeyPair.generate(new SecureRandom());
@@ -154,7 +166,7 @@ public final class TestPeer implements AutoCloseable {
             identity.peerId(),
             JobStores.config(Duration.ofDays(1), 1_000, 1 << 28, Duration.ofSeconds(15)),
             InstantSource.system());
-    TestPeer peer = of(() -> Networks.own(identity), setup -> change.apply(setup.store(store)));
+    TestPeer peer = of(identity, database.folder(), setup -> change.apply(setup.store(store)));
     peer.closeStore =
         () -> {
           store.close();
@@ -166,7 +178,7 @@ public final class TestPeer implements AutoCloseable {
 
   /** Lets the store of this peer make the children of parents. */
   public void startParentWatch(SqlJobStore store) {
-    storageOf(store).startParentWatch(coordination.childPolicy(), PeerSettings.spool());
+    storageOf(store).startParentWatch(coordination.childPolicy());
   }
 
   public JobTrees.Counts counts(JobId parent) {
@@ -194,7 +206,10 @@ public final class TestPeer implements AutoCloseable {
   }
 
   JobId submit(WorkType type, String text, @Nullable Duration timeout) {
-    Content payload = Content.of("text/plain", text.getBytes(UTF_8));
+    return submit(type, Content.of("text/plain", text.getBytes(UTF_8)), timeout);
+  }
+
+  JobId submit(WorkType type, Content payload, @Nullable Duration timeout) {
     Submission answer =
         coordination.submit(
             new JobRequest(type, payload, JobOptions.builder().timeout(timeout).build(), "", null));

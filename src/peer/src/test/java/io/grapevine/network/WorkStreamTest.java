@@ -13,6 +13,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.LogPiece;
+import io.grapevine.job.PackedContent;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.data.Bytes;
@@ -51,9 +52,9 @@ class WorkStreamTest {
           writes.acquireUninterruptibly();
         }
       };
-  private final IncomingAttempts attempts =
-      new IncomingAttempts(
-          new NetworkContext(network, Networks.CONFIG, events, observer, JobTracing.NONE));
+  private final NetworkContext context =
+      new NetworkContext(network, Networks.config(), events, observer, JobTracing.NONE);
+  private final IncomingAttempts attempts = new IncomingAttempts(context, new FileServer(context));
   private RawWorkStream stream;
 
   WorkStreamTest() throws IOException {}
@@ -115,19 +116,19 @@ class WorkStreamTest {
     award(1);
     attempts.with(assignment(1), attempt -> attempt.confirm(true));
     deliver(1, Content.of("text/plain", new byte[WorkStream.MAX_CONTENT + 1]));
-    assertThat(stream.readParts(2))
-        .last()
-        .isEqualTo(new Part(1, new WorkMessage.LargeResult(Duration.ZERO)));
-    assertThat(stream.contents).isEmpty();
+    assertThat(((WorkMessage.Result) stream.readParts(2).getLast().message()).ticket()).isNotZero();
+    assertThat(new PackedContent(stream.contents.getFirst().array()).size())
+        .isEqualTo(WorkStream.MAX_CONTENT + 1);
+    assertThat(stream.contents.getFirst().size()).isLessThan(100);
   }
 
   @Test
   void payloadOfAWrongSizeIsSkippedAndResetsOnlyItsChannel() throws Exception {
     award(2);
-    var payload = new WorkMessage.Payload(PAYLOAD.mediaType(), PAYLOAD.size(), null);
+    var payload = new WorkMessage.Payload(PAYLOAD.mediaType(), PAYLOAD.size(), 0, null);
     send(
         List.of(
-            new Part(1, new WorkMessage.Payload("text/plain", 1, null)),
+            new Part(1, new WorkMessage.Payload("text/plain", 1, 0, null)),
             new Part(1, payload),
             new Part(2, payload)));
     stream.write(Bytes.wrap(new byte[1 + (int) PAYLOAD.size()]));
@@ -199,7 +200,7 @@ class WorkStreamTest {
 
     assertThat(stream.readFrame()).isEmpty();
     assertThat(stream.readFrame())
-        .containsExactly(new Part(1, new WorkMessage.Confirmation(false, 0)));
+        .containsExactly(new Part(1, new WorkMessage.Confirmation(false)));
   }
 
   @Test
@@ -241,10 +242,8 @@ class WorkStreamTest {
 
     assertThat(other.read()).containsExactly(7);
     other.skipContent(3);
-    var rest =
-        new Downloads(Networks.CONFIG.spool())
-            .restOf(JobSamples.peer(1), JobSamples.job(1), PAYLOAD);
-    assertThat(other.readContent(PAYLOAD.size(), rest, () -> {})).isSameAs(PAYLOAD.bytes());
+
+    assertThat(other.readContent((int) PAYLOAD.size(), () -> {})).isSameAs(PAYLOAD.bytes());
     assertThatThrownBy(other::read).isInstanceOf(EOFException.class);
   }
 

@@ -1,6 +1,9 @@
 package io.grapevine.network;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.grapevine.testing.JobSamples.blob;
+import static io.grapevine.testing.JobSamples.file;
+import static io.grapevine.testing.JobSamples.files;
+import static io.grapevine.testing.JobSamples.readFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,12 +12,14 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.data.Blob;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.storage.jobs.JobStoreConfig;
 import io.grapevine.storage.jobs.JobStores;
 import io.grapevine.storage.jobs.SqlResultStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Settings;
 import io.grapevine.worker.WorkerConfig;
 import java.io.IOException;
@@ -59,41 +64,48 @@ class WorkerRestartTest {
 
   @Test
   void smallResultIsDeliveredAfterARestart() throws Exception {
-    deliversWhatItFinishedBeforeItsRestart("hello");
+    deliversWhatItFinishedBeforeItsRestart(JobSamples.content("hello"));
   }
 
   @Test
   void largeResultIsDeliveredAfterARestart() throws Exception {
-    deliversWhatItFinishedBeforeItsRestart("x".repeat(100_000));
+    deliversWhatItFinishedBeforeItsRestart(JobSamples.content("x".repeat(100_000)));
   }
 
-  private void deliversWhatItFinishedBeforeItsRestart(String payload) throws Exception {
+  @Test
+  void resultWithFilesBeyondTheDiskLimitIsDeliveredAfterARestart() throws Exception {
+    deliversWhatItFinishedBeforeItsRestart(files(blob(2 << 20), blob(10), Blob.EMPTY));
+  }
+
+  private void deliversWhatItFinishedBeforeItsRestart(Content result) throws Exception {
     Database disk = database("worker.db");
     ResultStore before = new SqlResultStore(disk, workerKey.peerId());
-    TestPeer worker = worker(before);
-    JobId id = dieWithARun(worker, payload);
+    TestPeer worker = worker(disk, result);
+    JobId id = dieWithARun(worker);
     gate.countDown();
     await().atMost(LIMIT).until(() -> before.recall().join().size() == 1);
     worker.close();
     disk.close();
-    ResultStore after = new SqlResultStore(database("worker.db"), workerKey.peerId());
-    TestPeer reborn = worker(after);
+    Database reopened = database("worker.db");
+    ResultStore after = new SqlResultStore(reopened, workerKey.peerId());
+    TestPeer reborn = worker(reopened, result);
     TestPeer requester = requester(database("jobs.db"));
     reborn.connect(requester);
     Job job = requester.finished(id);
     assertThat(job.status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(job.attempts()).hasSize(1);
     assertThat(starts).hasValue(1);
-    assertThat(requester.coordination.store().result(id))
-        .contains(Content.of("text/plain", payload.getBytes(UTF_8)));
+    Content delivered = requester.coordination.store().result(id).orElseThrow();
+    assertThat(delivered).isEqualTo(result);
+    assertThat(readFiles(delivered)).isEqualTo(readFiles(result));
     await().atMost(LIMIT).until(() -> after.recall().join().isEmpty());
   }
 
-  private JobId dieWithARun(TestPeer worker, String payload) throws Exception {
+  private JobId dieWithARun(TestPeer worker) throws Exception {
     Database database = database("jobs.db");
     TestPeer requester = requester(database);
     worker.connect(requester);
-    JobId id = requester.submit(ScriptedRunner.ECHO, payload, null);
+    JobId id = requester.submit(ScriptedRunner.ECHO, "payload", null);
     await().atMost(LIMIT).until(() -> starts.get() == 1);
     await()
         .atMost(LIMIT)
@@ -107,13 +119,14 @@ class WorkerRestartTest {
     return id;
   }
 
-  private TestPeer worker(ResultStore results) throws IOException {
-    ScriptedRunner runner = new ScriptedRunner(this::work);
+  private TestPeer worker(Database disk, Content result) throws IOException {
+    ResultStore results = new SqlResultStore(disk, workerKey.peerId());
+    ScriptedRunner runner = new ScriptedRunner(_ -> work(result));
     WorkerConfig config = Settings.worker(runner.concurrency()).maxResultsDisk(1 << 20).config();
 
     TestPeer worker =
         TestPeer.of(
-            () -> Networks.own(workerKey), setup -> setup.worker(config, runner).results(results));
+            workerKey, disk.folder(), setup -> setup.worker(config, runner).results(results));
     open.add(worker);
     return worker;
   }
@@ -133,11 +146,11 @@ class WorkerRestartTest {
     return database;
   }
 
-  private Content work(Content payload) throws InterruptedException {
+  private Content work(Content result) throws InterruptedException {
     starts.incrementAndGet();
     if (!gate.await(20, TimeUnit.SECONDS)) {
       throw new IllegalStateException("the test did not end the work in time");
     }
-    return payload;
+    return result;
   }
 }

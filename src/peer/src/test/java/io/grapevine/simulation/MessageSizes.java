@@ -152,12 +152,10 @@ final class MessageSizes {
                   dial.waiting(),
                   submitter,
                   dial.mayWait(),
-                  false,
-                  0,
                   0,
                   Map.of()));
       case SchedulerEffect.SendPayload _ ->
-          frame(new WorkMessage.Payload(Content.JSON, 1_024, null));
+          frame(new WorkMessage.Payload(Content.JSON, 1_024, 0, null));
       case SchedulerEffect.AcknowledgeResult _ -> frame(new WorkMessage.Acknowledgement());
       case SchedulerEffect.AbandonAttempt it -> frame(new WorkMessage.Cancel(it.reason().name()));
       default -> 0;
@@ -170,7 +168,7 @@ final class MessageSizes {
       case WorkerEffect.SendBid it -> frame(BidCodec.encode(new BidMessage.Placed(it.bid())));
       case WorkerEffect.SendRefusal it ->
           frame(BidCodec.encode(new BidMessage.Refused(it.refusal())));
-      case WorkerEffect.ConfirmAward _ -> frame(new WorkMessage.Confirmation(false, 0));
+      case WorkerEffect.ConfirmAward _ -> frame(new WorkMessage.Confirmation(false));
       case WorkerEffect.DeclineAward it -> frame(new WorkMessage.Decline(it.reason(), it.detail()));
       case WorkerEffect.SendHeartbeat it ->
           it.progress() == null
@@ -180,7 +178,7 @@ final class MessageSizes {
           frame(new WorkMessage.WorkFailure(it.failure(), it.started(), it.slotFor()));
       case WorkerEffect.SendResult it ->
           frame(
-              List.of(new WorkMessage.Result(Content.JSON, 1_024, it.slotFor())),
+              List.of(new WorkMessage.Result(Content.JSON, 1_024, 0, it.slotFor())),
               receipt.envelope());
       default -> 0;
     };

@@ -1,5 +1,7 @@
 package io.grapevine.testing;
 
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
 import io.grapevine.job.Content;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.DamagedDataException;
@@ -11,16 +13,13 @@ public final class DamagedSource implements Bytes.Source {
 
   /** The same content, damaged. */
   public static Content of(Content content) {
-    return content.from(Bytes.of(new DamagedSource(), content.size()));
+    Bytes bytes = Bytes.of(new DamagedSource(), content.size());
+    assertThatIOException().isThrownBy(() -> bytes.pieceAt(0));
+    return content.from(bytes);
   }
 
   @Override
   public byte[] read(long position) throws IOException {
     throw new DamagedDataException("a bit has flipped");
-  }
-
-  @Override
-  public boolean isDamaged() {
-    return true;
   }
 }

@@ -31,6 +31,7 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.Quarantine;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Blob;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
@@ -281,6 +282,11 @@ public final class FakeCoordinationService
   /** Sets what a job waits for. */
   public synchronized void waits(JobId id, WaitReason reason) {
     waitReasons.put(id, reason);
+  }
+
+  @Override
+  public Optional<Submission> upload(String client, Blob file) {
+    return Optional.empty();
   }
 
   @Override

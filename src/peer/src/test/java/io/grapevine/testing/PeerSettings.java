@@ -3,18 +3,18 @@ package io.grapevine.testing;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.StoreLimits;
 import io.grapevine.coordination.StoredQueue;
-import io.grapevine.coordination.machine.Spool;
+import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.coordination.machine.TemporaryFolders;
 import io.grapevine.job.selection.SelectionPolicy;
-import java.nio.file.Path;
 import java.time.Duration;
 
 /** What a whole peer needs beyond the {@link Settings} of its cores. */
 public final class PeerSettings {
   private PeerSettings() {}
 
-  /** Its files have no names, so tests can share it. */
-  public static Spool spool() {
-    return new Spool(Path.of(System.getProperty("java.io.tmpdir")));
+  /** A new folder, which is created at its first use and deleted when the process ends. */
+  public static FileFolder folder() {
+    return new FileFolder(TemporaryFolders.newPath(), false);
   }
 
   public static CoordinationConfig coordination() {

@@ -14,7 +14,7 @@ public final class Runners {
 
   /** With the usual limits. */
   public static HandlerRunner of(HandlerCatalog catalog, Map<WorkType, Integer> concurrency) {
-    return of(catalog, concurrency, RunnerConfig.of(PeerSettings.spool(), 2));
+    return of(catalog, concurrency, RunnerConfig.of(PeerSettings.folder(), JobSamples.peer(0), 2));
   }
 
   public static HandlerRunner of(

@@ -1,5 +1,6 @@
 package io.grapevine.testing;
 
+import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.JobLogs;
 import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.JobTrees;
@@ -37,6 +38,11 @@ public interface StubJobReader extends JobReader {
   @Override
   default JobTrees trees() {
     return new StubJobTrees() {};
+  }
+
+  @Override
+  default JobFiles files() {
+    return new StubJobFiles() {};
   }
 
   @Override

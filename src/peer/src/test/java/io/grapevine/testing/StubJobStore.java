@@ -4,6 +4,7 @@ import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.machine.DiskRoom;
 import io.grapevine.job.Content;
+import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import java.util.List;
@@ -11,7 +12,7 @@ import java.util.List;
 /** A base for doubles of {@link JobStore}, with the answers of an empty store. */
 public interface StubJobStore extends JobStore, StubJobReader {
   @Override
-  default Content keep(Content payload) {
+  default Content keep(JobId job, Content payload) {
     return payload;
   }
 

@@ -1,17 +1,33 @@
 package io.grapevine.work;
 
+import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.testing.PeerSettings;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.OutputStream;
 import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 
 /** A run without a runner, for tests of handlers. */
 public record TestContext(
-    Content payload, Duration timeLeft, ByteArrayOutputStream written, StringWriter logged)
+    Content payload,
+    Duration timeLeft,
+    ByteArrayOutputStream written,
+    StringWriter logged,
+    FileFolder files)
     implements WorkContext {
+
+  /** With a folder of its own. */
+  public TestContext(
+      Content payload, Duration timeLeft, ByteArrayOutputStream written, StringWriter logged) {
+    this(payload, timeLeft, written, logged, PeerSettings.folder());
+  }
+
   /** With an empty log. */
   public TestContext(Content payload, Duration timeLeft, ByteArrayOutputStream written) {
     this(payload, timeLeft, written, new StringWriter());
@@ -40,6 +56,16 @@ public record TestContext(
   @Override
   public OutputStream output(String mediaType) {
     return written;
+  }
+
+  @Override
+  public Path folder() throws IOException {
+    return Files.createDirectories(files.root().resolve("handler"));
+  }
+
+  @Override
+  public FileFolder.Scope blobs() {
+    return files.of(attempt().job());
   }
 
   @Override

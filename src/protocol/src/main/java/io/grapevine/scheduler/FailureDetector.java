@@ -236,7 +236,7 @@ final class FailureDetector {
   private Instant timeoutOf(Attempt attempt) {
     Duration limit = spec.options().attemptTimeout();
     Instant start = requireNonNullElse(attempt.startedAt, attempt.awardedAt);
-    if (attempt.isHeld || spec.payload().bytes().isLarge()) {
+    if (attempt.isHeld || spec.payload().hasBlobs()) {
       // It may have waited for a slot or for its payload until its worker was last heard.
       start = max(start, heardAt);
     }

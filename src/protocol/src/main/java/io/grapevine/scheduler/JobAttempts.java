@@ -348,7 +348,7 @@ final class JobAttempts implements WaitingJob {
       case AttemptEvent.HeartbeatReceived it -> heartbeat(attempt, it.progress());
 
       case AttemptEvent.ResultAnnounced _ when attempt.phase != Phase.RUNNING -> {}
-      case AttemptEvent.ResultAnnounced it -> detector.resultAnnounced(attempt, it.hasRoom());
+      case AttemptEvent.ResultAnnounced it -> resultAnnounced(attempt, it);
       case AttemptEvent.InvalidResultReceived it -> invalidResult(attempt, it.detail());
       case AttemptEvent.WorkFailed it
           when attempt.isLost() || (attempt.phase == Phase.DIALING && it.started()) -> {}
@@ -686,6 +686,15 @@ final class JobAttempts implements WaitingJob {
     end(outcomes.workFailed(attempt, failure), null);
   }
 
+  private void resultAnnounced(Attempt attempt, AttemptEvent.ResultAnnounced event) {
+    if (!event.hasRoom() && event.isOfTree() && registry.stalledTrees().stalled(spec, now())) {
+      end(attempt, AttemptEnd.CANCELLED, StalledTrees.NO_ROOM.detail());
+      failForGood(attempt, StalledTrees.NO_ROOM);
+    } else {
+      detector.resultAnnounced(attempt, event.hasRoom());
+    }
+  }
+
   private void resultReceived(Attempt attempt, AttemptEvent.ResultReceived event) {
     if (!attempt.isProvenBy(event.receipt(), config.self())) {
       invalidResult(attempt, "the receipt is for another attempt, requester or worker");
@@ -702,6 +711,7 @@ final class JobAttempts implements WaitingJob {
   /** Ends the job with a result whose receipt is right. */
   private void delivered(Attempt attempt, AttemptEvent.ResultReceived event) {
     registry.worker(attempt.worker).works(now());
+    registry.stalledTrees().progressed(spec);
     endOthers(attempt, "delivered first");
     attempt.failure = null;
     keepSlot(attempt, event.slotFor());

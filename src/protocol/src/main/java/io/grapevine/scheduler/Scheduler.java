@@ -505,7 +505,7 @@ public final class Scheduler {
    * and a fail-over would not help.
    */
   private static void requireSoundPayload(JobAttempts job) {
-    if (job.spec.payload().bytes().isDamaged() && !job.isOver()) {
+    if (job.spec.payload().isDamaged() && !job.isOver()) {
       throw new UncheckedIOException(new DamagedDataException("the payload is damaged"));
     }
   }
@@ -767,7 +767,7 @@ public final class Scheduler {
   private Optional<JobEvent.Awarded> newAward(SchedulerEvent.Recovered job) {
     JobEvent last = job.history().getLast();
     boolean isKnown = queue.has(last.job()) || recovery.has(last.job());
-    boolean isDamaged = JobEvent.submission(job.history()).spec().payload().bytes().isDamaged();
+    boolean isDamaged = JobEvent.submission(job.history()).spec().payload().isDamaged();
     return owned && !isKnown && !isDamaged && last instanceof JobEvent.Awarded award
         ? Optional.of(award)
         : Optional.empty();

@@ -206,8 +206,10 @@ public sealed interface SchedulerEvent {
      *
      * @param hasRoom whether the transfer begins. If not, the channel is closed, and the worker
      *     keeps the result
+     * @param isOfTree whether it is the result of a child, or a list of children
      */
-    record ResultAnnounced(AttemptId attempt, boolean hasRoom) implements AttemptEvent {}
+    record ResultAnnounced(AttemptId attempt, boolean hasRoom, boolean isOfTree)
+        implements AttemptEvent {}
 
     /** The worker delivered a result that does not match its receipt. */
     record InvalidResultReceived(AttemptId attempt, String detail) implements AttemptEvent {}

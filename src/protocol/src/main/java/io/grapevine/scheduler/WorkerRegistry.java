@@ -23,6 +23,7 @@ final class WorkerRegistry {
   /** The maximum number of known workers. Beyond it, the one that was added first is evicted. */
   static final int MAX_WORKERS = 1_024;
 
+  private final StalledTrees stalledTrees = new StalledTrees();
   private final Map<PeerId, KnownWorker> workers = new BoundedMap<>(MAX_WORKERS);
 
   /** The run times as they would have been at a worker of usual speed. */
@@ -84,6 +85,10 @@ final class WorkerRegistry {
 
   Throttle throttle() {
     return throttle;
+  }
+
+  StalledTrees stalledTrees() {
+    return stalledTrees;
   }
 
   Offers offers() {

@@ -7,7 +7,8 @@ import java.time.Instant;
 /**
  * Describes a result that is kept.
  *
- * @param size in bytes
+ * @param digest its {@linkplain io.grapevine.job.Content#fingerprint fingerprint}
+ * @param size the bytes of its row, which has no files
  * @param since when the handler returned it
  */
 public record StoredResult(

@@ -22,10 +22,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers results, and keeps them until their requesters acknowledge them. Large ones are not on
- * the heap. Their number, age and size on disk are limited; the oldest are removed first. A result
- * whose requester is not connected, or does not acknowledge it at once, is moved to disk, where it
- * survives a restart. A write that fails is repeated as long as the result is kept.
+ * Delivers results, and keeps them until their requesters acknowledge them. Their number, their age
+ * and the size of their rows are limited; the oldest are removed first. Their files do not count,
+ * since those are on the disk from the start. A result whose requester is not connected, or does
+ * not acknowledge it at once, is moved to disk, where it survives a restart. A write that fails is
+ * repeated as long as the result is kept.
  *
  * <p>The peer's own requester may take any time. It is late only if the store is, and a copy would
  * queue behind the very write that it stands in for.
@@ -99,7 +100,8 @@ final class UnacknowledgedResults {
     Assignment assignment = done.assignment();
     Content result = done.result();
     StoredResult about =
-        new StoredResult(assignment, result.digest(), result.size(), done.usage(), context.now());
+        new StoredResult(
+            assignment, result.fingerprint(), result.inlineSize(), done.usage(), context.now());
     Kept kept = new Kept(about, result, isConnected);
     results.put(assignment, kept);
     if (fitsOnDisk(kept) && !assignment.requester().equals(context.self)) {
@@ -289,7 +291,7 @@ final class UnacknowledgedResults {
   /** Sends a result that was read from disk, unless it is damaged. */
   void loaded(Assignment assignment, Content result) {
     Kept kept = results.get(assignment);
-    if (kept != null && !kept.about.digest().equals(result.digest())) {
+    if (kept != null && !kept.about.digest().equals(result.fingerprint())) {
       unreadable(assignment);
     } else if (kept != null && kept.isAwaited) {
       send(kept.about, result);

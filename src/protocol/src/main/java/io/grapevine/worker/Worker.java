@@ -347,7 +347,8 @@ public final class Worker {
     if (award == null) {
       return;
     }
-    if (payload.size() != award.payloadSize() || !payload.digest().equals(award.payloadDigest())) {
+    if (payload.size() != award.payloadSize()
+        || !payload.fingerprint().equals(award.payloadDigest())) {
       failBeforeStart(attempt, "the payload is not the one that was awarded");
       return;
     }

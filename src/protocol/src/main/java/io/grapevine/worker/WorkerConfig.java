@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param maxResults number of such results; the oldest is removed first
  * @param allowedRequesters the only peers and clients that may send work; empty for all
  * @param attributes attributes that clients can require
- * @param maxResultsDisk most bytes of such results on disk; the oldest are removed first
+ * @param maxResultsDisk most bytes of such results on disk, without their files; the oldest are
+ *     removed first
  */
 public record WorkerConfig(
     int processors,

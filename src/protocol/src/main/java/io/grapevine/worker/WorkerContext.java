@@ -43,11 +43,11 @@ final class WorkerContext {
 
   /**
    * The largest payload that the worker takes from a requester now. A large one needs room for
-   * itself and for a result of the same size, beside what the other attempts may still write. The
-   * peer's own payloads stay in its store.
+   * itself, for the handler's copy and for a result of the same size, beside what the other
+   * attempts may still write. The peer's own payloads stay in its store.
    */
   long maxPayloadSize(PeerId requester) {
-    long fitting = requester.equals(self) ? Long.MAX_VALUE : room / 2 - payloadBytes;
+    long fitting = requester.equals(self) ? Long.MAX_VALUE : room / 3 - payloadBytes;
     return Math.min(config.maxPayloadSize(), Math.max(Bytes.MAX_PIECE, fitting));
   }
 

@@ -6,6 +6,7 @@ import static io.grapevine.testing.JobSamples.job;
 import static io.grapevine.testing.JobSamples.peer;
 import static io.grapevine.testing.JobSamples.spec;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.InstanceOfAssertFactories.type;
 
 import io.grapevine.job.AttemptId;
@@ -21,6 +22,7 @@ import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.job.message.Bid;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.ScoredBid;
@@ -35,7 +37,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -624,26 +625,18 @@ class SchedulerTest {
 
   @Test
   void damagedPayloadFailsItsJobAndStopsTheWorker() {
-    AtomicBoolean isDamaged = new AtomicBoolean();
-    Bytes.Source file =
-        new Bytes.Source() {
-          @Override
-          public byte[] read(long position) {
-            throw new AssertionError("the scheduler reads no payload");
-          }
-
-          @Override
-          public boolean isDamaged() {
-            return isDamaged.get();
-          }
-        };
+    Bytes file =
+        Bytes.of(
+            _ -> {
+              throw new DamagedDataException("a bit has flipped");
+            },
+            1 << 20);
     JobSpec plain = spec(1, 3, Delivery.AT_LEAST_ONCE);
     fixture.worker(1, 1, LONG_RUN);
-    fixture.submit(
-        plain.withPayload(
-            new Content("text/plain", Bytes.of(file, 1 << 20), plain.payload().digest())));
+    fixture.submit(plain.withPayload(new Content("text/plain", file, plain.payload().digest())));
     fixture.run(MOMENT);
-    isDamaged.set(true);
+    assertThat(file.isDamaged()).as("the scheduler reads no payload").isFalse();
+    assertThatIOException().isThrownBy(() -> file.pieceAt(0));
     readHistories();
     assertThat(fixture.outcome(1).orElseThrow().failure())
         .extracting("detail")

@@ -5,15 +5,17 @@ import io.grapevine.job.AwardCredential;
 import io.grapevine.job.AwardToken;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
+import io.grapevine.job.FileEntry;
+import io.grapevine.job.FileList;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
-import io.grapevine.job.data.KeyedDigest;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Load;
@@ -25,10 +27,13 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.SortedSet;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Values of the protocol for tests, each with what matters to the test and defaults beside it. */
@@ -99,11 +104,9 @@ public final class JobSamples {
     return new Usage(Duration.ofMillis(5), 0, result.size());
   }
 
-  /** Digests the content with a key, see {@link KeyedDigest}. */
+  /** The digest that a receipt has for a result without files. */
   public static Digest keyedDigest(Bytes key, Bytes content) {
-    KeyedDigest digest = new KeyedDigest(key);
-    digest.add(content);
-    return digest.finish();
+    return Digest.of(content.array()).keyed(key);
   }
 
   /** The credential of a requester that has made an award itself. */
@@ -130,5 +133,30 @@ public final class JobSamples {
         Duration.ZERO,
         List.of(),
         Map.of());
+  }
+
+  /** Random bytes, which are the same for the same size. */
+  public static Blob blob(int size) {
+    byte[] bytes = new byte[size];
+    new Random(size).nextBytes(bytes);
+    return Blob.of(bytes);
+  }
+
+  public static FileEntry file(String place, Blob blob) {
+    return new FileEntry(place, "a.bin", Content.BINARY, blob);
+  }
+
+  /** A JSON array of these files. */
+  public static Content files(Blob... blobs) {
+    return Content.of(
+        Content.JSON,
+        content(Arrays.toString(new Object[blobs.length])).body(),
+        FileList.of(
+            IntStream.range(0, blobs.length).mapToObj(i -> file("/" + i, blobs[i])).toList()));
+  }
+
+  /** Reads the files of a value onto the heap, and digests them anew. */
+  public static List<Blob> readFiles(Content value) {
+    return value.files().stream().map(file -> Blob.of(file.blob().bytes().array())).toList();
   }
 }

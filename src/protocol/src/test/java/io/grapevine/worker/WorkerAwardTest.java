@@ -336,7 +336,7 @@ class WorkerAwardTest {
   void payloadLimitOfBidsAndAwardsFollowsTheRoomOnTheDisk() {
     WorkerFixture fixture =
         new WorkerFixture(WorkerFixture.settings(3).maxPayloadSize(1 << 30).config());
-    fixture.send(new WorkerEvent.RoomMeasured(100 << 20));
+    fixture.send(new WorkerEvent.RoomMeasured(150 << 20));
     assertThat(fixture.offer(3).bid().maxPayloadSize()).isEqualTo(50 << 20);
 
     assertThat(fixture.hold(1, 30 << 20, TIME_LEFT).lines()).contains("confirm #1");

@@ -10,7 +10,7 @@ import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.ScheduleService;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.channel.PeerHttp;
-import io.grapevine.coordination.machine.Spool;
+import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.rest.access.Access;
@@ -77,7 +77,7 @@ public final class DashboardService {
           PeerProperties.class,
           Queues.class,
           ScheduleService.class,
-          Spool.class,
+          FileFolder.class,
           WorkCatalog.class,
           KnownWorkTypes.class);
 

@@ -1,6 +1,5 @@
 package io.grapevine.service;
 
-import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.WorkType;
 import io.grapevine.service.settings.HttpProperties;
 import io.grapevine.service.settings.ProcessProperties;
@@ -53,7 +52,7 @@ class EndpointConfiguration {
   }
 
   @Bean
-  HandlerSource grapevineCommands(ProcessProperties process, Spool spool) {
+  HandlerSource grapevineCommands(ProcessProperties process) {
     return () ->
         process.commands().entrySet().stream()
             .map(
@@ -61,8 +60,7 @@ class EndpointConfiguration {
                     new CommandHandler(
                         new WorkType(one.getKey()),
                         one.getValue().arguments(),
-                        one.getValue().concurrency(),
-                        spool.folder().resolve("commands")))
+                        one.getValue().concurrency()))
             .toList();
   }
 

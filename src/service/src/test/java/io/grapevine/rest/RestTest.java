@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.channel.PeerHttp;
-import io.grapevine.coordination.machine.Spool;
+import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.coordination.peer.Schedules;
 import io.grapevine.job.WorkType;
@@ -210,8 +210,8 @@ public abstract class RestTest {
     }
 
     @Bean
-    Spool spool() {
-      return PeerSettings.spool();
+    FileFolder folder() {
+      return PeerSettings.folder();
     }
 
     @Bean

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.time.ZoneId;
@@ -44,7 +45,7 @@ class SpringdocAgreementTest extends RestTest {
   void generate() throws Exception {
     resolvers.forEach(it -> SpringDocUtils.getConfig().addRequestWrapperToIgnore(it.type()));
     SpringDocUtils.getConfig().addRequestWrapperToIgnore(MultiValueMap.class, HttpEntity.class);
-    List.of(JobId.class, PeerId.class, WorkType.class, Duration.class, ZoneId.class)
+    List.of(Digest.class, JobId.class, PeerId.class, WorkType.class, Duration.class, ZoneId.class)
         .forEach(it -> SpringDocUtils.getConfig().replaceWithClass(it, String.class));
     generated = json(get("/generated"));
   }

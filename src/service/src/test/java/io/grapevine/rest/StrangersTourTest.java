@@ -46,6 +46,8 @@ class StrangersTourTest extends RestTest {
           "submitJob",
           "submitJobs",
           "submitRawJob",
+          "findMissingFiles",
+          "uploadFile",
           "runJob",
           "cancelJob",
           "submitBatch",

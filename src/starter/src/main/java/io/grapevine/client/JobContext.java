@@ -1,5 +1,6 @@
 package io.grapevine.client;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 
@@ -38,4 +39,10 @@ public interface JobContext {
 
   /** Adds a line to the job's log, of which the last 64 KiB of each attempt are stored. */
   void log(String line);
+
+  /**
+   * A folder for the files of this attempt. It is deleted when the result, which may have {@link
+   * Path}s in it, has been read.
+   */
+  Path folder();
 }

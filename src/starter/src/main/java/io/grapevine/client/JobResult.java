@@ -1,6 +1,7 @@
 package io.grapevine.client;
 
 import java.io.InputStream;
+import java.nio.file.Path;
 
 /** The result of a job. A large result stays in the store until it is read. */
 public interface JobResult {
@@ -9,15 +10,26 @@ public interface JobResult {
   String mediaType();
 
   /**
-   * Reads the result as JSON, with the mapper that payloads use.
+   * Reads the result as JSON, with the mapper that payloads use. Each {@link Path} in it is a copy
+   * of a file, in a temporary folder that lasts until this process ends.
    *
    * @throws tools.jackson.core.JacksonException if the result is not JSON or does not fit the type
    */
   <T> T as(Class<T> type);
 
+  /**
+   * Like {@link #as(Class)}, but saves each file in a new folder within this one.
+   *
+   * @throws java.io.UncheckedIOException if a file cannot be saved
+   */
+  <T> T as(Class<T> type, Path folder);
+
   /** Returns a copy of the bytes. Use {@link #stream} for a result of more than 32 MiB. */
   byte[] bytes();
 
-  /** Reads the bytes. The stream need not be closed. */
+  /**
+   * Reads the bytes. For a value with files within it, those are its JSON with null in their
+   * places. The stream need not be closed.
+   */
   InputStream stream();
 }

@@ -10,20 +10,25 @@ import io.grapevine.client.ScheduleInfo;
 import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Schedule;
+import io.grapevine.coordination.machine.TemporaryFolders;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Job;
 import io.grapevine.job.Outcome;
 import io.grapevine.work.WorkContext;
+import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import tools.jackson.databind.json.JsonMapper;
+import java.util.function.Supplier;
 
 /** Translates between the peer's types, which may change, and those of the stable API. */
 final class ClientViews {
@@ -105,7 +110,7 @@ final class ClientViews {
       long skippedTurns)
       implements ScheduleInfo {}
 
-  record Result(JobId job, Content content, JsonMapper json) implements JobResult {
+  record Result(JobId job, Content content, Payloads payloads) implements JobResult {
     @Override
     public String mediaType() {
       return content.mediaType();
@@ -113,7 +118,14 @@ final class ClientViews {
 
     @Override
     public <T> T as(Class<T> type) {
-      return json.readValue(stream(), type);
+      return payloads.readValue(
+          content, payloads.json().constructType(type), TemporaryFolders::create);
+    }
+
+    @Override
+    public <T> T as(Class<T> type, Path folder) {
+      return payloads.readValue(
+          content, payloads.json().constructType(type), () -> Files.createDirectories(folder));
     }
 
     @Override
@@ -127,7 +139,7 @@ final class ClientViews {
     }
   }
 
-  record Item(JobTrees.Ended child, JsonMapper json) implements BatchItemResult {
+  record Item(JobTrees.Ended child, Supplier<JobResult> result) implements BatchItemResult {
     @Override
     public int index() {
       return child.place() - 1;
@@ -140,12 +152,12 @@ final class ClientViews {
 
     @Override
     public <T> T as(Class<T> type) {
-      Content result = child.failure() == null ? child.result().get() : null;
-      if (result == null || !result.isJson()) {
+      JobResult found = child.failure() == null ? result.get() : null;
+      if (found == null || !(type == Path.class || Content.isJson(found.mediaType()))) {
         throw new IllegalStateException(
             "Item %s has no JSON result. %s".formatted(index(), failure().orElse("")));
       }
-      return json.readValue(result.bytes().stream(), type);
+      return found.as(type);
     }
   }
 
@@ -183,6 +195,15 @@ final class ClientViews {
     @Override
     public void log(String line) {
       job.log(line + "\n");
+    }
+
+    @Override
+    public Path folder() {
+      try {
+        return job.folder();
+      } catch (IOException failed) {
+        throw new UncheckedIOException(failed);
+      }
     }
   }
 }

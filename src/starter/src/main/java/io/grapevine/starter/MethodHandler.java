@@ -15,12 +15,10 @@ import io.grapevine.coordination.Cron;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.job.BackoffPolicy;
-import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobOptions;
-import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.limits.Comparables;
@@ -31,13 +29,13 @@ import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Type;
+import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.ZoneId;
@@ -269,9 +267,7 @@ final class MethodHandler implements WorkHandler {
       Thread
           .interrupted(); // The method is done, so an interrupt that it has ignored must not spoil
       // its result.
-      return returned instanceof FanOut list
-          ? write(list, job.output(ListTypes.CHILDREN))
-          : resultOf(returned);
+      return returned instanceof FanOut list ? listOf(list) : resultOf(returned);
     } catch (InvocationTargetException thrown) {
       throw failure(requireNonNullElse(thrown.getCause(), thrown), job);
     } catch (Exception failed) {
@@ -303,19 +299,26 @@ final class MethodHandler implements WorkHandler {
                 parameter ->
                     parameter == JobContext.class
                         ? context
-                        : json.read(context.job().payload(), requireNonNull(payloadType)))
+                        : json.read(
+                            context.job().payload(),
+                            requireNonNull(payloadType),
+                            () -> folderFor(context.job())))
             .toArray();
     return invocable.invoke(bean, arguments);
   }
 
-  private static WorkResult write(FanOut list, OutputStream output) throws IOException {
-    for (JobBuilder child : list.children()) {
-      ChildList.write(childOf(child, false, null), output);
-    }
+  private static Path folderFor(WorkContext job) throws IOException {
+    job.blobs().requireRoom(job.payload().size());
+    return job.folder();
+  }
+
+  private static WorkResult listOf(FanOut list) {
+    List<Child> children = new ArrayList<>();
+    list.children().forEach(child -> children.add(childOf(child, false, null)));
     if (list.lastStep() != null) {
-      ChildList.write(childOf(list.lastStep(), true, list.resultsIn()), output);
+      children.add(childOf(list.lastStep(), true, list.resultsIn()));
     }
-    return WorkResult.WRITTEN;
+    return new WorkResult(ChildList.of(children));
   }
 
   private static Child childOf(JobBuilder job, boolean isLast, @Nullable String resultsIn) {
@@ -349,7 +352,7 @@ final class MethodHandler implements WorkHandler {
     try {
       return returned instanceof WorkResult asItIs
           ? asItIs
-          : WorkResult.of(Content.JSON, json.writeResult(returned));
+          : new WorkResult(json.writeResult(returned));
     } catch (JacksonException unwritable) {
       // The work is done, so it must not be repeated.
       throw WorkException.permanent("The handler's result cannot be written as JSON.")

@@ -8,14 +8,18 @@ import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.PackedContent;
+import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Digest;
 import io.grapevine.starter.settings.OutboxProperties;
+import java.io.UncheckedIOException;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -59,7 +63,8 @@ final class OutboxTable {
   record Row(JobSpec job, JobStore.@Nullable Key key) {}
 
   /** The column {@code job}, as JSON. */
-  private record Stored(int version, String submission, JobStore.@Nullable Key key) {}
+  private record Stored(
+      int version, String submission, JobStore.@Nullable Key key, @Nullable Boolean packed) {}
 
   /**
    * @param storeId only rows that name this store are seen
@@ -122,16 +127,19 @@ final class OutboxTable {
 
   void insert(JobEvent.Submitted entry, JobStore.@Nullable Key key) {
     String id = entry.job().toString();
+    Content payload = entry.spec().payload();
+    boolean hasFiles = !payload.files().isEmpty();
     byte[] job =
         JsonMapper.shared()
-            .writeValueAsBytes(new Stored(EventCodec.VERSION, EventCodec.encode(entry), key));
+            .writeValueAsBytes(
+                new Stored(EventCodec.VERSION, EventCodec.encode(entry), key, hasFiles));
     sql.sql("INSERT INTO " + NAME + " (id, store_id, job_key, job, payload) VALUES (?, ?, ?, ?, ?)")
         .params(
             id,
             storeId,
             digest(key == null ? id : key.value()),
             job,
-            entry.spec().payload().bytes().array())
+            hasFiles ? PackedContent.pack(payload, Integer.MAX_VALUE) : payload.bytes().array())
         .update();
   }
 
@@ -177,9 +185,17 @@ final class OutboxTable {
         return Optional.empty(); // An instance of that version relays it.
       }
       JobSpec job = ((JobEvent.Submitted) EventCodec.decode(stored.submission())).spec();
-      Content payload = Content.of(job.payload().mediaType(), row.getBytes("payload"));
+      String mediaType = job.payload().mediaType();
+      byte[] bytes = row.getBytes("payload");
+      Content payload =
+          Objects.equals(stored.packed(), true)
+              ? new PackedContent(bytes).unpack(mediaType, Blob.Source.NONE)
+              : Content.of(mediaType, bytes);
       return Optional.of(new Row(job.withPayload(payload), stored.key()));
-    } catch (JacksonException | IllegalArgumentException | ClassCastException damaged) {
+    } catch (JacksonException
+        | IllegalArgumentException
+        | UncheckedIOException
+        | ClassCastException damaged) {
       LOG.warn("Job {} stays in the outbox, because its row cannot be read", row.getString("id"));
       return Optional.empty();
     }

@@ -2,9 +2,14 @@ package io.grapevine.starter;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.grapevine.coordination.FilePlaces;
 import io.grapevine.job.Content;
+import io.grapevine.job.FileEntry;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.math.BigDecimal;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -16,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.Assert;
 import org.springframework.util.ClassUtils;
@@ -26,6 +32,7 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.MapperFeature;
+import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.SerializationFeature;
 import tools.jackson.databind.annotation.JsonDeserialize;
@@ -69,6 +76,7 @@ final class Payloads {
     json =
         application
             .rebuild()
+            .addModule(new PathModule())
             .disable(
                 DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES,
                 DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
@@ -90,9 +98,10 @@ final class Payloads {
   }
 
   /**
-   * @throws IllegalArgumentException if Jackson cannot write the value, or finds nothing in it
+   * @throws IllegalArgumentException if Jackson cannot write the value or finds nothing in it, or
+   *     if one of its files cannot be read
    */
-  byte[] write(@Nullable Object value) {
+  Content write(@Nullable Object value) {
     try {
       return write(value, json.writer(SerializationFeature.FAIL_ON_EMPTY_BEANS));
     } catch (JacksonException unwritable) {
@@ -101,16 +110,23 @@ final class Payloads {
     }
   }
 
-  byte[] writeResult(@Nullable Object value) {
+  Content writeResult(@Nullable Object value) {
     return write(value, json.writer());
   }
 
-  private static byte[] write(@Nullable Object value, ObjectWriter writer) {
+  private static Content write(@Nullable Object value, ObjectWriter writer) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    try (JsonGenerator out = writer.createGenerator(bytes)) {
+    PathModule.Written paths = new PathModule.Written();
+    try (JsonGenerator out =
+        writer.withAttribute(PathModule.Written.class, paths).createGenerator(bytes)) {
       write(value, out);
     }
-    return bytes.toByteArray();
+    try {
+      return paths.content(bytes.toByteArray());
+    } catch (IOException unreadable) {
+      throw new IllegalArgumentException(
+          "A file of the value cannot be read: " + unreadable.getMessage(), unreadable);
+    }
   }
 
   /**
@@ -190,7 +206,9 @@ final class Payloads {
 
   private boolean arrivesAsItself(Object value, JavaType declared) {
     try {
-      return value.getClass().isInstance(json.readValue(json.writeValueAsBytes(value), declared));
+      return value
+          .getClass()
+          .isInstance(reader(declared, _ -> true).readValue(json.writeValueAsBytes(value)));
     } catch (JacksonException _) {
       return false;
     }
@@ -199,9 +217,9 @@ final class Payloads {
   /**
    * @throws IllegalArgumentException if the payload does not fit, or nothing of it arrives
    */
-  @Nullable Object read(Content payload, JavaType type) {
+  @Nullable Object read(Content payload, JavaType type, Folder folder) {
     try {
-      Object value = json.readValue(payload.bytes().stream(), type);
+      Object value = readValue(payload, type, folder);
       Assert.isTrue(
           !isEmptied(payload, value),
           () ->
@@ -214,9 +232,47 @@ final class Payloads {
     }
   }
 
+  /** Makes the folder for the files of a value. It is only asked if there are any. */
+  @FunctionalInterface
+  interface Folder {
+    Path get() throws IOException;
+  }
+
+  /** Reads a value, with a copy of each file. A raw body counts as a file if a path is wanted. */
+  @SuppressWarnings("TypeParameterUnusedInFormals") // as in Jackson
+  <T> T readValue(Content content, JavaType type, Folder folder) {
+    boolean wantsFile = type.hasRawClass(Path.class);
+    Content value =
+        wantsFile && content.files().isEmpty() && !content.isJson()
+            ? Content.ofFile(FileEntry.NAMELESS, content.mediaType(), content.body())
+            : content;
+    Set<String> paths = new HashSet<>();
+    ObjectReader reader = reader(type, paths::contains);
+    if (value.mediaType().equals(Content.FIELDS)) {
+      reader = reader.with(DeserializationFeature.ACCEPT_SINGLE_VALUE_AS_ARRAY);
+    }
+    if (value.files().isEmpty() || (value.files().isLone() && !wantsFile)) {
+      return reader.readValue(value.bytes().stream());
+    }
+    try {
+      ByteArrayOutputStream withPaths = new ByteArrayOutputStream();
+      paths.addAll(FilePlaces.save(value, folder.get(), withPaths));
+      return reader.readValue(withPaths.toByteArray());
+    } catch (IOException failed) {
+      throw new UncheckedIOException(
+          "The files of a value cannot be saved: " + failed.getMessage(), failed);
+    }
+  }
+
+  private ObjectReader reader(JavaType type, Predicate<String> isCopy) {
+    return json.readerFor(type)
+        .withAttribute(PathModule.Arrived.class, new PathModule.Arrived(isCopy));
+  }
+
   private boolean isEmptied(Content payload, @Nullable Object value) {
     try {
-      return isEmptied(json.readTree(payload.bytes().stream()), json.valueToTree(value));
+      return !(value instanceof Path)
+          && isEmptied(json.readTree(payload.bytes().stream()), json.valueToTree(value));
     } catch (JacksonException _) {
       return false; // A type that cannot be written cannot be compared.
     }
@@ -265,6 +321,8 @@ final class Payloads {
     }
     if (raw.isEnum()) {
       schema.set("enum", json.valueToTree(raw.getEnumConstants()));
+    } else if (raw == Path.class) {
+      schema.put("type", "string").put("format", "binary");
     } else if (SCALARS.containsKey(raw)) {
       schema.put("type", SCALARS.get(raw));
     } else if (type.isCollectionLikeType()) {

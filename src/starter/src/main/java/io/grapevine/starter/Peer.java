@@ -48,7 +48,7 @@ public record Peer(
 
   /** Begins to make the children of parents. */
   void startParentWatch() {
-    backend.startParentWatch(coordination.childPolicy(), limits.spool());
+    backend.startParentWatch(coordination.childPolicy());
   }
 
   /** The stored jobs. */

@@ -8,8 +8,8 @@ import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.ScheduleGuard;
 import io.grapevine.coordination.ScheduleService;
 import io.grapevine.coordination.channel.PeerHttp;
+import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.coordination.machine.PrivateFiles;
-import io.grapevine.coordination.machine.Spool;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.libp2p.identity.KeyFileException;
@@ -41,6 +41,7 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.DependsOn;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.env.Environment;
 
@@ -101,14 +102,23 @@ public class PeerAutoConfiguration {
         .orElseGet(() -> MembershipLoader.of(network, identity, files.keyFile()));
   }
 
+  /** The identity comes first, because it creates the data directory. */
   @Bean
+  @DependsOn("grapevineIdentity")
   Persistence grapevinePersistence(
       StorageProperties properties,
       JobProperties jobs,
       List<ModuleTables> modules,
+      IdentityProperties identity,
       @Nullable EmbeddedDefaults embedded) {
+    // Files go to the data directory if there is one, since /tmp is often a tmpfs in memory.
+    Path folder =
+        embedded != null && !embedded.hasFolder()
+            ? null
+            : identity.keyFile().toAbsolutePath().resolveSibling("grapevine-spool");
     Persistence persistence =
-        Persistence.open(properties, jobs, modules, embedded == null ? null : embedded.storePool());
+        Persistence.open(
+            properties, jobs, modules, folder, embedded == null ? null : embedded.storePool());
     try {
       if (embedded != null && properties.schema() == null) {
         embedded.requireOwn(persistence.network());
@@ -131,13 +141,10 @@ public class PeerAutoConfiguration {
     return persistence.database();
   }
 
-  /** Large payloads are spooled to the data directory, since /tmp is often a tmpfs in memory. */
-  @Bean
-  Spool grapevineSpool(IdentityProperties identity) {
-    Path folder = identity.keyFile().toAbsolutePath().resolveSibling("");
-    // A key that is mounted from a Kubernetes secret is in a read-only directory.
-    return new Spool(
-        Files.isWritable(folder) ? folder : Path.of(System.getProperty("java.io.tmpdir")));
+  /** The database closes the folder, so Spring must not. */
+  @Bean(destroyMethod = "")
+  FileFolder grapevineFileFolder(Persistence persistence) {
+    return persistence.database().folder();
   }
 
   @Bean

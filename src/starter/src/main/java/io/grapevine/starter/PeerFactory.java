@@ -4,10 +4,10 @@ import io.grapevine.coordination.CallbackAdmission;
 import io.grapevine.coordination.MachinePause;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.WorkTypeDescription;
+import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.coordination.machine.LoadProbe;
 import io.grapevine.coordination.machine.MachineLoad;
 import io.grapevine.coordination.machine.MonotonicClock;
-import io.grapevine.coordination.machine.Spool;
 import io.grapevine.coordination.peer.PeerComponents;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.coordination.peer.Schedules;
@@ -83,7 +83,6 @@ final class PeerFactory {
   private final JobProperties jobs;
   private final WorkerProperties worker;
   private final HandlerCatalog catalog;
-  private final Spool spool;
   private final List<PeerExtension> extensions;
   private final Path pauseFile;
   private final boolean isEmbedded;
@@ -112,7 +111,6 @@ final class PeerFactory {
       JobProperties jobs,
       WorkerProperties worker,
       HandlerCatalog catalog,
-      Spool spool,
       IdentityProperties files,
       List<PeerExtension> extensions,
       @Nullable EmbeddedDefaults embedded) {
@@ -126,7 +124,6 @@ final class PeerFactory {
     this.jobs = jobs;
     this.worker = worker;
     this.catalog = catalog;
-    this.spool = spool;
     this.extensions = extensions;
     this.pauseFile = files.keyFile().resolveSibling("paused-until");
   }
@@ -188,9 +185,10 @@ final class PeerFactory {
     PeerNetwork peers = listen(identity, location, observers);
     Swarm host = peers.host();
     InstantSource clock = persistence.database().clock();
-    var limits = new NetworkConfig(spool, jobs.allowedWorkers(), permissions, keepsAll);
+    FileFolder folder = persistence.database().folder();
+    var limits = new NetworkConfig(folder, jobs.allowedWorkers(), permissions, keepsAll);
     var exchange = new Libp2pJobNetwork(peers, limits, observers.network(), observers.tracing());
-    HandlerRunner runner = runner(work, location, observers);
+    HandlerRunner runner = runner(work, folder, identity.peerId(), location, observers);
     runner.setStarting(isEmbedded && location.isFirst());
     CallbackAdmission callbacks = callbacks(backend, host, roles);
     PeerCoordination coordination =
@@ -212,7 +210,7 @@ final class PeerFactory {
                 persistence.results(identity.peerId()),
                 observers.tracing(),
                 callbacks));
-    spool.addPeer(coordination::usesSpoolFor);
+    folder.addPeer(coordination::usesFilesOf);
     Schedules schedules = new Schedules(backend.schedules(), coordination, clock);
 
     LedgerSync ledgerSync =
@@ -385,13 +383,19 @@ final class PeerFactory {
         .withTopicFilter(Topics::isKnown);
   }
 
-  private HandlerRunner runner(WorkerConfig work, Location location, PeerObservers observers) {
+  private HandlerRunner runner(
+      WorkerConfig work,
+      FileFolder folder,
+      PeerId self,
+      Location location,
+      PeerObservers observers) {
     MachinePause pause =
         new MachinePause(location.isFirst() ? pauseFile : null, InstantSource.system());
     return new HandlerRunner(
         catalog,
         work.concurrency(),
-        RunnerConfig.of(spool, work.sharedSlots() > 0 ? work.sharedSlots() : work.processors()),
+        RunnerConfig.of(
+            folder, self, work.sharedSlots() > 0 ? work.sharedSlots() : work.processors()),
         work.concurrency().isEmpty()
             ? Availability.always()
             : worker.availability(pause, () -> probe.sample().cpuOfOthers()),

@@ -17,6 +17,8 @@ import io.grapevine.client.JobSelection;
 import io.grapevine.client.JobStoreException;
 import io.grapevine.client.ScheduleInfo;
 import io.grapevine.coordination.BulkSubmission;
+import io.grapevine.coordination.Child;
+import io.grapevine.coordination.ChildList;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.Cron;
 import io.grapevine.coordination.JobPage;
@@ -109,18 +111,20 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   @Override
   public PeerJobBuilder job(String type, @Nullable Object payload) {
-    return builder(
-        type,
-        payload instanceof Content content
-            ? content
-            : Content.of(Content.JSON, write(type, payload)));
+    return builder(type, payload instanceof Content content ? content : write(type, payload));
   }
 
   @Override
   public JobBuilder batch(String type, Iterable<?> payloads) {
+    List<Child> items = new ArrayList<>();
+    payloads.forEach(
+        it -> items.add(new Child(new WorkType(type), write(type, it), JobOptions.DEFAULTS)));
+    if (items.stream().anyMatch(item -> !item.payload().files().isEmpty())) {
+      return builder(type, ChildList.of(items));
+    }
     ByteArrayOutputStream lines = new ByteArrayOutputStream();
-    for (Object payload : payloads) {
-      lines.writeBytes(write(type, payload));
+    for (Child item : items) {
+      lines.writeBytes(item.payload().bytes().array());
       lines.write('\n');
     }
     return builder(type, Content.of(ListTypes.ITEMS, lines.toByteArray()));
@@ -131,9 +135,9 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     return builder(type, JobRequest.PENDING_PAYLOAD).payloadFrom(internal(source));
   }
 
-  private byte[] write(String type, @Nullable Object payload) {
+  private Content write(String type, @Nullable Object payload) {
     Payloads json = parts.get().payloads();
-    byte[] written = json.write(payload);
+    Content written = json.write(payload);
     if (parts.get().handlers().handler(new WorkType(type)).orElse(null)
             instanceof MethodHandler method
         && method.payloadType() != null) {
@@ -294,7 +298,8 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     List<JobTrees.Ended> page;
     do {
       page = ask(() -> service().store().trees().endedAfter(internal(batch), items.size()));
-      page.forEach(it -> items.add(new ClientViews.Item(it, parts.get().payloads().json())));
+      page.forEach(
+          it -> items.add(new ClientViews.Item(it, () -> view(it.job(), it.result().get()))));
     } while (!page.isEmpty());
     items.sort(Comparator.comparingInt(BatchItemResult::index));
     return items;
@@ -361,7 +366,15 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     }
     JobId id = ClientViews.id(job.id());
     Content content = ask(() -> service().store().result(job.id())).orElseThrow(() -> unknown(id));
-    return new ClientViews.Result(id, content, parts.get().payloads().json());
+    return view(job.id(), content);
+  }
+
+  private JobResult view(io.grapevine.job.JobId job, Content result) {
+    if (ask(() -> service().store().files().isAnyGone(job, result))) {
+      throw new NoSuchElementException(
+          "Job %s has succeeded, but a file of its result has been deleted since.".formatted(job));
+    }
+    return new ClientViews.Result(ClientViews.id(job), result, parts.get().payloads());
   }
 
   private static NoSuchElementException unknown(JobId id) {

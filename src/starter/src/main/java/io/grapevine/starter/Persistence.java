@@ -18,6 +18,7 @@ import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.Dialect;
 import io.grapevine.storage.sql.StoreException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import javax.sql.DataSource;
@@ -51,11 +52,10 @@ record Persistence(Database database, JobStoreConfig jobsKept, int outcomesKept)
       StorageProperties properties,
       JobProperties jobs,
       List<ModuleTables> modules,
+      @Nullable Path folder,
       @Nullable DataSource pool) {
-    Database database =
-        pool == null
-            ? awaitDatabase(properties.toDatabase())
-            : Database.open(pool, properties.toDatabase());
+    DatabaseConfig config = properties.toDatabase().withFolder(folder);
+    Database database = pool == null ? awaitDatabase(config) : Database.open(pool, config);
     try {
       modules.forEach(tables -> database.migrate(tables.module()));
     } catch (StoreException unusable) {

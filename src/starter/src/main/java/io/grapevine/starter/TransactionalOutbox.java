@@ -10,6 +10,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.starter.OutboxTable.Row;
 import io.grapevine.starter.settings.OutboxProperties;
 import io.grapevine.storage.jobs.SqlJobStore;
@@ -124,6 +125,12 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
             advice -> {
               throw new IllegalStateException(advice);
             });
+    if (request.payload().size() > Bytes.MAX_ARRAY) {
+      return new Submission.OutOfRange(
+          "payload",
+          "must have at most 32 MiB in the outbox. Submit the job after the commit, or keep the"
+              + " jobs in the application's PostgreSQL database");
+    }
     Admission.Destination outbox = (entry, key) -> insert(request, entry, key);
     return request
         .key()

@@ -4,6 +4,7 @@ import static io.grapevine.starter.ClientViews.internal;
 import static io.grapevine.starter.TestApplications.PATIENCE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.client.JobId;
@@ -18,7 +19,10 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.WorkType;
 import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.work.WorkResult;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -28,6 +32,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.test.util.ReflectionTestUtils;
 
@@ -69,6 +74,14 @@ abstract class OutboxContract extends TransactionsContract {
       release.complete(null);
     }
     assertThat(letter(id)).isEqualTo("Dear patient");
+  }
+
+  @Test
+  void filesThatExceedARowAreRefused(@TempDir Path folder) throws Exception {
+    List<Path> files = Collections.nCopies(33, Files.write(folder.resolve("a"), new byte[1 << 20]));
+
+    assertThatThrownBy(() -> transaction.execute(_ -> jobs.submit("enclose", files)))
+        .hasMessageContaining("at most 32 MiB in the outbox");
   }
 
   @Test

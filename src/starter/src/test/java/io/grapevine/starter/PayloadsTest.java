@@ -12,6 +12,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.annotation.JsonValue;
 import io.grapevine.client.JobId;
+import io.grapevine.coordination.machine.TemporaryFolders;
 import io.grapevine.job.Content;
 import io.grapevine.work.runner.JsonSchema;
 import java.math.BigDecimal;
@@ -239,11 +240,13 @@ class PayloadsTest {
   }
 
   private static String write(Object payload) {
-    return new String(PAYLOADS.write(payload), UTF_8);
+    return PAYLOADS.write(payload).bytes().text();
   }
 
   private static Object read(String json, Class<?> type) {
     return PAYLOADS.read(
-        Content.of(Content.JSON, json.getBytes(UTF_8)), PAYLOADS.json().constructType(type));
+        Content.of(Content.JSON, json.getBytes(UTF_8)),
+        PAYLOADS.json().constructType(type),
+        TemporaryFolders::create);
   }
 }

@@ -4,25 +4,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.client.JobHandler;
+import io.grapevine.coordination.machine.DiskGauge;
 import io.grapevine.coordination.machine.DiskRoom;
-import io.grapevine.coordination.machine.Spool;
-import java.nio.file.Path;
+import io.grapevine.coordination.machine.FileFolder;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Primary;
+import org.springframework.test.util.ReflectionTestUtils;
 
 @Tag("slow")
 class PeerHealthTest {
   static class SmallDisk {
     private volatile long free;
 
-    @Bean
-    @Primary
-    Spool smallSpool() {
-      return new Spool(
-          Path.of(System.getProperty("java.io.tmpdir")), () -> new DiskRoom(free, 1 << 30));
+    /** The store makes the folder, so its gauge can only be replaced afterwards. */
+    SmallDisk(FileFolder folder) {
+      ReflectionTestUtils.setField(
+          folder, "gauge", new DiskGauge(() -> new DiskRoom(free, 1 << 30)));
     }
 
     @JobHandler("print")

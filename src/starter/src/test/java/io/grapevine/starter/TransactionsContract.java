@@ -14,6 +14,7 @@ import io.grapevine.client.JobStatus;
 import io.grapevine.coordination.Queues;
 import io.grapevine.job.WorkType;
 import io.grapevine.starter.TestApplications.WithDatabase;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -68,6 +69,11 @@ abstract class TransactionsContract {
       return "Dear " + name;
     }
 
+    @JobHandler("enclose")
+    List<Path> enclose(List<Path> files) {
+      return files;
+    }
+
     @TransactionalEventListener
     void afterCommit(Booked booked) {
       booked.job().complete(jobs.submit("letter", booked.name()));
@@ -115,6 +121,30 @@ abstract class TransactionsContract {
     assertThat(letter(id)).isEqualTo("Dear Ada");
     assertThat(context.getBean(Persistence.class).isShared()).isEqualTo(isStoreInDatabase());
     awaitArrivals();
+  }
+
+  @Test
+  void filesMayBeDeletedBeforeTheCommit(@TempDir Path folder) throws Exception {
+    String text = "x".repeat(300_000);
+    Path small = Files.writeString(folder.resolve("small.txt"), "small");
+    Path large = Files.writeString(folder.resolve("large.txt"), text);
+    Supplier<JobId> submit = () -> jobs.submit("enclose", List.of(small, large, large));
+    assertNoJob(rolledBack(transaction, submit));
+
+    List<JobId> ids =
+        transaction.execute(
+            _ -> {
+              List<JobId> submitted = List.of(submit.get(), jobs.submit("enclose", List.of(large)));
+              assertThat(small.toFile().delete() && large.toFile().delete()).isTrue();
+              return submitted;
+            });
+
+    assertThat(jobs.await(ids.getFirst(), PATIENCE).as(Path[].class))
+        .extracting(Files::readString)
+        .containsExactly("small", text, text);
+    assertThat(jobs.await(ids.getLast(), PATIENCE).as(Path[].class)[0])
+        .hasFileName("large.txt")
+        .hasContent(text);
   }
 
   @Test

@@ -8,6 +8,7 @@ import java.nio.file.Path;
  * reserve for work that was accepted already:
  *
  * <pre>
+ * below 144 MiB  the store takes no more files of trees
  * below 128 MiB  no new job is accepted, and logs are dropped
  * below  64 MiB  results wait at their workers
  * below  16 MiB  the worker is unable to work
@@ -44,6 +45,19 @@ public record DiskRoom(long free, long total) {
     return free - reserve();
   }
 
+  /**
+   * The bytes that the files of trees may use. They leave a margin, so that small jobs are still
+   * accepted.
+   */
+  public long forTrees() {
+    return forNewJobs() - reserve() / 8;
+  }
+
+  /** The bytes that the results of other jobs may use. */
+  public long forResults() {
+    return free - reserve() / 2;
+  }
+
   /** The bytes that the temporary files of accepted jobs may use; negative if the disk is full. */
   public long forFiles() {
     return free - reserve() / 8;
@@ -63,6 +77,6 @@ public record DiskRoom(long free, long total) {
 
   /** Whether a store on this disk can take a result of so many bytes. */
   public boolean fitsResult(long bytes) {
-    return bytes <= NEGLIGIBLE || bytes <= free - reserve() / 2;
+    return bytes <= NEGLIGIBLE || bytes <= forResults();
   }
 }

@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +48,18 @@ public final class TemporaryFolders {
     PrivateFiles.createDirectories(folder);
     folder.toFile().deleteOnExit();
     return folder;
+  }
+
+  /**
+   * Names a folder that is not created yet. Where no temporary file can be written, only its use
+   * fails.
+   */
+  public static synchronized Path newPath() {
+    try {
+      return root().resolve(Integer.toString(++count));
+    } catch (IOException _) {
+      return Path.of(System.getProperty("java.io.tmpdir"), PREFIX + UUID.randomUUID());
+    }
   }
 
   static synchronized Path createRoot(Path parent) throws IOException {

@@ -2,6 +2,7 @@ package io.grapevine.coordination.peer;
 
 import io.grapevine.coordination.BulkSubmission;
 import io.grapevine.coordination.ChildPolicy;
+import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.Queues;
@@ -14,6 +15,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.data.Blob;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -53,7 +55,12 @@ public final class Admission {
     this.rules =
         new RequestRules(components.bounds(), components.catalog(), components.clock().wall());
     this.quotas =
-        new Quotas(components.bounds().limits(), store.queue(), store::room, components.clock());
+        new Quotas(
+            components.bounds().limits(),
+            store.queue(),
+            store.files(),
+            store::room,
+            components.clock());
     this.ids = new JobIds(components.network().self(), components.clock(), components.random());
   }
 
@@ -113,6 +120,15 @@ public final class Admission {
   /** Why a schedule cannot have this job; empty if it can. */
   Optional<Submission> refusalOfScheduled(JobRequest request) {
     return rules.check(request).or(() -> callbackRefusal(request));
+  }
+
+  /** See {@link CoordinationService#upload}. */
+  Optional<Submission> upload(String client, Blob file) {
+    Optional<Submission> refusal = rules.checkRole().or(() -> quotas.refusal(client, file));
+    if (refusal.isEmpty()) {
+      store.files().upload(client, file);
+    }
+    return refusal;
   }
 
   /** A store that is seconds behind gets no new jobs, so that the accepted ones can finish. */

@@ -39,7 +39,9 @@ record ChildAdmission(
               .formatted(child.type()));
     }
     JobRequest request = request(parent.spec(), child);
-    return (child.isLast() ? rules.checkOptions(request) : rules.check(request))
+    // The list of a retry has passed before, and the files of its successes are gone.
+    boolean isRepeated = parent.attempts().isEmpty() && child.payload().files().isLone();
+    return (child.isLast() || isRepeated ? rules.checkOptions(request) : rules.check(request))
         .map(RequestRules::describe);
   }
 

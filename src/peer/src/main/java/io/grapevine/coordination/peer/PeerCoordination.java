@@ -18,7 +18,6 @@ import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
 import io.grapevine.coordination.machine.MonotonicClock;
-import io.grapevine.coordination.machine.Spool;
 import io.grapevine.coordination.monitoring.CoordinationSnapshot;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Content;
@@ -31,6 +30,7 @@ import io.grapevine.job.Quarantine;
 import io.grapevine.job.Version;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Blob;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.job.selection.Load;
 import io.grapevine.job.selection.Readiness;
@@ -163,8 +163,9 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
               events.appended(entries);
             });
     store().shared().watch(this::changedElsewhere, () -> {});
-    scheduler.recover();
+    // The results pin their files before the store begins to delete unused ones.
     worker.recoverResults();
+    scheduler.recover();
     components.network().start(ownTypes, events);
     loop.start();
     outcomes.start();
@@ -202,6 +203,11 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     return answer;
   }
 
+  @Override
+  public Optional<Submission> upload(String client, Blob file) {
+    return admission.upload(client, file);
+  }
+
   /** Admits the jobs that this peer does not store itself. Report those with {@link #stored}. */
   public Admission admission() {
     return admission;
@@ -215,11 +221,12 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   private Submission store(JobEvent.Submitted admitted, JobStore.@Nullable Key key) {
     JobEvent.Submitted entry = admitted;
     JobSpec spec = entry.spec();
-    if (spec.payload().bytes().source() != null) {
+    if (spec.payload().hasBlobs()) {
       // Store a large payload first, so that the write neither counts against the job's timeout nor
       // keeps a worker waiting.
       try {
-        entry = admission.entry(spec.withPayload(components.store().keep(spec.payload())));
+        entry =
+            admission.entry(spec.withPayload(components.store().keep(spec.id(), spec.payload())));
       } catch (StoreAccessException unwritable) {
         return SchedulerDriver.unavailable(unwritable.fault());
       }
@@ -314,6 +321,11 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
             job ->
                 store()
                     .payload(id)
+                    // Secrets cannot be hidden in a body that is gone.
+                    .filter(
+                        it ->
+                            !components.catalog().inspectsPayloads(job.spec().type())
+                                || !store().files().isAnyGone(id, it))
                     .map(
                         payload ->
                             components.catalog().withoutSecrets(job.spec().type(), payload)));
@@ -343,18 +355,16 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   }
 
   /**
-   * Whether this peer may still read a payload or result of the job from the {@link Spool}; true if
-   * it is too busy to tell. A requester does so until the outcome is stored. Waits for the loop
-   * thread and for the store.
+   * Whether this peer may still read the blobs of a job from its folder; true if it is too busy to
+   * tell, or has stopped. Waits for the loop thread.
    */
-  public boolean usesSpoolFor(JobId id) {
-    if (hasStopped) {
-      return false;
+  public boolean usesFilesOf(JobId id) {
+    if (hasStopped || components.store().isClaimed(id)) {
+      return true;
     }
     CompletableFuture<Boolean> atWorker = new CompletableFuture<>();
     loop.post(EventPriority.GOSSIP, () -> atWorker.complete(worker.hasJob(id)));
-    return atWorker.completeOnTimeout(true, STOP_LIMIT.toSeconds(), TimeUnit.SECONDS).join()
-        || store().find(id).filter(job -> !job.status().isFinal() && !job.isParent()).isPresent();
+    return atWorker.completeOnTimeout(true, STOP_LIMIT.toSeconds(), TimeUnit.SECONDS).join();
   }
 
   /** The rules by which the store makes children at this peer. */

@@ -1,5 +1,6 @@
 package io.grapevine.coordination.peer;
 
+import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.StoreLimits;
@@ -7,6 +8,7 @@ import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.StoredQueue.Size;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.machine.DiskRoom;
+import io.grapevine.job.data.Blob;
 import io.grapevine.limits.BoundedMap;
 import io.grapevine.limits.RateLimit;
 import java.time.Duration;
@@ -15,6 +17,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Applies the {@link StoreLimits} to new jobs, so that no client can crowd out the others. It is
@@ -40,13 +43,20 @@ final class Quotas {
   private final StoreLimits limits;
   private final Supplier<DiskRoom> disk;
   private final StoredQueue queue;
+  private final JobFiles files;
   private final InstantSource clock;
   private final BoundedMap<String, RateLimit> rates = new BoundedMap<>(MAX_CLIENTS);
 
-  Quotas(StoreLimits limits, StoredQueue queue, Supplier<DiskRoom> disk, InstantSource clock) {
+  Quotas(
+      StoreLimits limits,
+      StoredQueue queue,
+      JobFiles files,
+      Supplier<DiskRoom> disk,
+      InstantSource clock) {
     this.disk = disk;
     this.limits = limits;
     this.queue = queue;
+    this.files = files;
     this.clock = clock;
   }
 
@@ -57,29 +67,13 @@ final class Quotas {
   Optional<Submission> refusal(List<JobRequest> requests) {
     JobRequest request = requests.getLast();
     Size added =
-        new Size(requests.size(), requests.stream().mapToLong(it -> it.payload().size()).sum());
-    Size used = queue.size(request.client()).plus(added);
-    long room = disk.get().forNewJobs();
-    if (room <= 0) {
-      return Optional.of(new Submission.StorageUnavailable(StoreFault.FULL, FULL_RETRY_AFTER));
-    }
-    if (used.bytes() + used.jobs() * ROW_BYTES > room) {
-      return Optional.of(
-          new Submission.OverQuota(
-              "The unfinished jobs of this client would fill more of this peer's disk than they"
-                  + " leave free. Wait for jobs to end, cancel some, or send less.",
-              FULL_RETRY_AFTER));
-    }
-    if (exceeds(used, limits.client())) {
-      return Optional.of(
-          new Submission.OverQuota(
-              "This request would exceed its client's quota of %s unfinished jobs or %s bytes of payloads. Wait for jobs to end, cancel some, or send less."
-                  .formatted(limits.client().jobs(), limits.client().bytes()),
-              FULL_RETRY_AFTER));
-    }
-    if (exceeds(queue.size().plus(added), limits.store())) {
-      return Optional.of(new Submission.QueueFull(FULL_RETRY_AFTER));
-    }
+        new Size(
+            requests.size(), requests.stream().mapToLong(it -> it.payload().inlineSize()).sum());
+    long fileBytes =
+        requests.stream().noneMatch(it -> it.payload().hasBlobs())
+            ? 0
+            : files.newBytes(
+                request.client(), requests.stream().flatMap(it -> it.payload().blobs()));
     if (request.idempotencyKey() != null
         && queue.keys(request.client()) + requests.size() > MAX_KEYS) {
       return Optional.of(
@@ -88,7 +82,54 @@ final class Quotas {
                   .formatted(MAX_KEYS),
               FULL_RETRY_AFTER));
     }
-    return useRate(request.client(), requests.size());
+    return charge(
+        request.client(),
+        fileBytes,
+        lackOfRoom(request.client(), added, fileBytes)
+            .or(() -> useRate(request.client(), requests.size())));
+  }
+
+  /** Why a client may not upload a file; empty if it may. The file then counts in its quota. */
+  Optional<Submission> refusal(String client, Blob upload) {
+    long bytes = files.newBytes(client, Stream.of(upload));
+    return charge(client, bytes, lackOfRoom(client, Size.ZERO, bytes));
+  }
+
+  private Optional<Submission> charge(String client, long fileBytes, Optional<Submission> refusal) {
+    if (refusal.isEmpty() && fileBytes > 0) {
+      files.charge(client, fileBytes);
+    }
+    return refusal;
+  }
+
+  /** A client's files always count in its own quota, but otherwise they stop only further files. */
+  private Optional<Submission> lackOfRoom(String client, Size added, long fileBytes) {
+    Size used = queue.size(client).plus(added);
+    long usedByFiles = files.heldBytes(client) + fileBytes;
+    long room = disk.get().forNewJobs();
+    if (room <= 0) {
+      return Optional.of(new Submission.StorageUnavailable(StoreFault.FULL, FULL_RETRY_AFTER));
+    }
+    if (used.bytes() + used.jobs() * ROW_BYTES + (fileBytes > 0 ? usedByFiles : 0) > room) {
+      return Optional.of(
+          new Submission.OverQuota(
+              "The unfinished jobs of this client would fill more of this peer's disk than they"
+                  + " leave free. Wait for jobs to end, cancel some, or send less.",
+              FULL_RETRY_AFTER));
+    }
+    if (exceeds(used.plus(new Size(0, usedByFiles)), limits.client())) {
+      return Optional.of(
+          new Submission.OverQuota(
+              ("This request would exceed its client's quota of %s unfinished jobs or %s bytes of"
+                   + " payloads. The files of results and of dead jobs count for an hour too. Wait"
+                   + " for jobs to end, cancel or delete some, or send less.")
+                  .formatted(limits.client().jobs(), limits.client().bytes()),
+              FULL_RETRY_AFTER));
+    }
+    Size allFiles = new Size(0, fileBytes > 0 ? files.heldBytes() + fileBytes : 0);
+    return exceeds(queue.size().plus(added).plus(allFiles), limits.store())
+        ? Optional.of(new Submission.QueueFull(FULL_RETRY_AFTER))
+        : Optional.empty();
   }
 
   private static boolean exceeds(Size used, Size limit) {

@@ -71,12 +71,17 @@ final class RequestRules {
 
   /** Why the request cannot become a job; empty if it can. */
   Optional<Submission> check(JobRequest request) {
+    return checkRole().or(() -> checkOptions(request)).or(() -> checkPayload(request));
+  }
+
+  /** The refusal of a peer that is no requester. */
+  Optional<Submission> checkRole() {
     if (config.queue().maxActive() == 0) {
       return Optional.of(
           new Submission.NotAccepting(
               "This peer accepts no jobs. Use another peer.", JobQueueLimits.MIN_RETRY_AFTER));
     }
-    return checkOptions(request).or(() -> checkPayload(request));
+    return Optional.empty();
   }
 
   /** A refusal by {@link #check}, as the rest of a sentence about the job. */
@@ -219,6 +224,13 @@ final class RequestRules {
             id.equals(request.options().payloadFrom()) ? "payloadFrom" : list,
             "names %s, which is no stored job or batch of this client".formatted(id));
       }
+    }
+    JobId source = request.options().payloadFrom();
+    if (source != null
+        && !isPending.test(source)
+        && store.result(source).filter(it -> store.files().isAnyGone(source, it)).isPresent()) {
+      return outOfRange(
+          "payloadFrom", "names %s, whose result has lost a file to retention".formatted(source));
     }
     return Optional.empty();
   }

@@ -171,8 +171,9 @@ public final class Schedules implements ScheduleService, AutoCloseable {
       return outOfRange(
           timing.get(), "must be left out, since the schedule decides when the job runs");
     }
-    if (job.payload().size() > Bytes.MAX_PIECE) {
-      return outOfRange("payload", "must have at most " + Bytes.MAX_PIECE + " bytes in a schedule");
+    if (job.payload().hasBlobs()) {
+      return outOfRange(
+          "payload", "must have at most " + Bytes.MAX_PIECE + " bytes in a schedule, and no files");
     }
     if (options.labels().size() >= Labels.MAX_COUNT
         && !options.labels().containsKey(Schedule.LABEL)) {

@@ -2,9 +2,7 @@ package io.grapevine.network.membership;
 
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
-import io.grapevine.job.data.KeyedDigest;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.PeerListener;
 import io.grapevine.libp2p.identity.KeyPair;
@@ -498,7 +496,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
    * @param invitation the digest of the secret
    */
   static Digest proof(Digest invitation, PeerId newcomer) {
-    return new KeyedDigest(Bytes.wrap(invitation.toBytes())).peek(Bytes.wrap(newcomer.toBytes()));
+    return Digest.hmac(invitation.toBytes(), newcomer.toBytes());
   }
 
   private List<Multiaddr> own() {

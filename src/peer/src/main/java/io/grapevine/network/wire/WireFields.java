@@ -127,7 +127,7 @@ public final class WireFields {
     return PeerId.decode(bytes.toByteArray());
   }
 
-  static ByteString digest(Digest digest) {
+  public static ByteString digest(Digest digest) {
     return ByteString.copyFrom(digest.toBytes());
   }
 

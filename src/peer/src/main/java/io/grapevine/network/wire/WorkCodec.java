@@ -67,17 +67,19 @@ public final class WorkCodec {
     switch (message) {
       case WorkMessage.Award award -> frame.setAward(encode(award));
       case WorkMessage.Reset _ -> frame.setReset(Reset.getDefaultInstance());
-      case WorkMessage.LargeResult it ->
-          frame.getLargeResultBuilder().setNextAwardMs(WireFields.millis(it.slotFor(), 0));
-      case WorkMessage.Confirmation(boolean hasPayload, long offset) ->
-          frame.getConfirmationBuilder().setHasPayload(hasPayload).setPayloadOffset(offset);
+      case WorkMessage.Confirmation(boolean hasPayload) ->
+          frame.getConfirmationBuilder().setHasPayload(hasPayload);
       case WorkMessage.Decline decline ->
           frame
               .getDeclineBuilder()
               .setReason(WireFields.wireConstant(DeclineReason.class, decline.reason()))
               .setDetail(WireFields.shortened(decline.detail()));
       case WorkMessage.Payload payload -> {
-        frame.getPayloadBuilder().setMediaType(payload.mediaType()).setSize(payload.size());
+        frame
+            .getPayloadBuilder()
+            .setMediaType(payload.mediaType())
+            .setSize(payload.size())
+            .setTicket(payload.ticket());
         if (payload.trace() != null) {
           frame
               .getPayloadBuilder()
@@ -92,6 +94,7 @@ public final class WorkCodec {
               .getResultBuilder()
               .setMediaType(result.mediaType())
               .setSize(result.size())
+              .setTicket(result.ticket())
               .setNextAwardMs(WireFields.millis(result.slotFor(), 0));
       case WorkMessage.WorkFailure failed ->
           frame
@@ -125,9 +128,7 @@ public final class WorkCodec {
         .setLeaseMs(WireFields.millis(award.lease()))
         .setWaiting(award.waiting())
         .setMayWait(award.mayWait())
-        .setSideStream(award.onSideStream())
         .setUnstarted(award.unstarted())
-        .setResultOffset(award.resultOffset())
         .putAllLabels(award.labels())
         .setSubmitter(Objects.requireNonNullElse(award.submitter(), ""))
         .build();
@@ -147,14 +148,8 @@ public final class WorkCodec {
   private static WorkMessage decode(Part frame) throws MalformedException {
     return switch (frame.getKindCase()) {
       case RESET -> new WorkMessage.Reset();
-      case LARGE_RESULT ->
-          new WorkMessage.LargeResult(
-              WireFields.duration(frame.getLargeResult().getNextAwardMs(), 0));
       case AWARD -> decode(frame.getAward());
-      case CONFIRMATION ->
-          new WorkMessage.Confirmation(
-              frame.getConfirmation().getHasPayload(),
-              WireFields.size(frame.getConfirmation().getPayloadOffset()));
+      case CONFIRMATION -> new WorkMessage.Confirmation(frame.getConfirmation().getHasPayload());
       case DECLINE ->
           new WorkMessage.Decline(
               WireFields.reason(
@@ -164,6 +159,7 @@ public final class WorkCodec {
           new WorkMessage.Payload(
               mediaType(frame.getPayload().getMediaType()),
               WireFields.size(frame.getPayload().getSize()),
+              frame.getPayload().getTicket(),
               trace(frame.getPayload().getTraceparent(), frame.getPayload().getBaggage()));
       case PROGRESS -> decode(frame.getProgress());
       case LOG -> decode(frame.getLog());
@@ -206,9 +202,7 @@ public final class WorkCodec {
             award.getWaiting(), 0, io.grapevine.job.message.Offer.MAX_JOBS, "waiting"),
         submitter.isEmpty() ? null : submitter,
         award.getMayWait(),
-        award.getSideStream(),
         WireFields.between(award.getUnstarted(), 0, award.getAttempt() - 1, "unstarted"),
-        WireFields.size(award.getResultOffset()),
         Map.copyOf(award.getLabelsMap()));
   }
 
@@ -259,6 +253,7 @@ public final class WorkCodec {
     return new WorkMessage.Result(
         mediaType(result.getMediaType()),
         WireFields.size(result.getSize()),
+        result.getTicket(),
         WireFields.duration(result.getNextAwardMs(), 0));
   }
 

@@ -24,9 +24,7 @@ public sealed interface WorkMessage {
    * @param waiting number of jobs that wait for further slots of this kind
    * @param submitter absent if the requester names none
    * @param mayWait whether the worker may hold the job until a slot is free
-   * @param onSideStream whether the attempt has its stream to itself
    * @param unstarted how many of the job's earlier awards certainly never started
-   * @param resultOffset how many bytes of the result have come on earlier streams
    */
   record Award(
       AttemptId attempt,
@@ -41,17 +39,12 @@ public sealed interface WorkMessage {
       int waiting,
       @Nullable String submitter,
       boolean mayWait,
-      boolean onSideStream,
       int unstarted,
-      long resultOffset,
       Map<String, String> labels)
       implements WorkMessage {}
 
-  /**
-   * From the worker: it accepts the award, and says whether it has the payload already, or else how
-   * many of its bytes.
-   */
-  record Confirmation(boolean hasPayload, long payloadOffset) implements WorkMessage {}
+  /** From the worker: it accepts the award, and says whether it has the payload already. */
+  record Confirmation(boolean hasPayload) implements WorkMessage {}
 
   /** From the worker: it does not accept the award. */
   record Decline(DeclineReason reason, String detail) implements WorkMessage {}
@@ -59,9 +52,12 @@ public sealed interface WorkMessage {
   /**
    * From the requester, before the bytes of the payload.
    *
+   * @param ticket 0 if the bytes are the whole payload; otherwise they are its manifest, and this
+   *     fetches the rest
    * @param trace absent if the job is not traced
    */
-  record Payload(String mediaType, long size, @Nullable TraceParent trace) implements WorkMessage {}
+  record Payload(String mediaType, long size, long ticket, @Nullable TraceParent trace)
+      implements WorkMessage {}
 
   /** From the worker: the handler has made progress. */
   record Progressed(Progress progress) implements WorkMessage {}
@@ -69,12 +65,11 @@ public sealed interface WorkMessage {
   /**
    * From the worker, before the bytes of the result.
    *
+   * @param ticket as for a {@link Payload}
    * @param slotFor how long the slot is reserved for the next award; zero if it is not
    */
-  record Result(String mediaType, long size, Duration slotFor) implements WorkMessage {}
-
-  /** From the worker: the result needs a side stream. */
-  record LargeResult(Duration slotFor) implements WorkMessage {}
+  record Result(String mediaType, long size, long ticket, Duration slotFor)
+      implements WorkMessage {}
 
   /**
    * From the worker: the attempt failed.

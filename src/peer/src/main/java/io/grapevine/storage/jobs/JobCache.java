@@ -42,7 +42,8 @@ final class JobCache {
   }
 
   Optional<Content> result(JobId id) {
-    return finished(id).map(Finished::result);
+    // A content remembers damage, which a new upload of its file may have repaired.
+    return finished(id).map(Finished::result).filter(result -> !result.isDamaged());
   }
 
   /**
@@ -83,7 +84,7 @@ final class JobCache {
     private static final int OVERHEAD_BYTES = 1_024;
 
     long size() {
-      return OVERHEAD_BYTES + (result == null ? 0L : result.bytes().heapSize());
+      return OVERHEAD_BYTES + (result == null ? 0L : result.inlineSize());
     }
   }
 }

@@ -28,10 +28,11 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import io.grapevine.scheduler.queue.Lanes;
+import io.grapevine.storage.sql.BlobStore;
 import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.ContentColumns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Dialect;
-import io.grapevine.storage.sql.LargeContents;
 import io.grapevine.storage.sql.Statements;
 import io.grapevine.storage.sql.StoreException;
 import io.grapevine.storage.sql.StoreLock;
@@ -43,7 +44,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
@@ -66,6 +66,7 @@ final class JobTables {
   /** The tables with further rows of a job. */
   private static final List<String> DETAILS =
       List.of(
+          "file_uses",
           "job_labels",
           "job_logs",
           "job_links",
@@ -93,7 +94,8 @@ final class JobTables {
   private final JdbcClient reads;
   private final Dialect dialect;
   private final Statements sql;
-  private final LargeContents contents;
+  private final BlobStore blobs;
+  final SqlJobFiles files;
   private final WriteBatch.ListWrite<Insertion> insertAll = this::insertAll;
 
   JobTables(PeerId self, Database database, InstantSource clock) {
@@ -102,7 +104,8 @@ final class JobTables {
     this.reads = database.reads();
     this.dialect = database.dialect();
     this.sql = new Statements(JobTables.class, "jobs.sql", dialect);
-    this.contents = database.contents();
+    this.blobs = database.blobs();
+    this.files = new SqlJobFiles(database, clock);
   }
 
   /** The text of a statement in {@code jobs.sql}. */
@@ -113,11 +116,14 @@ final class JobTables {
   /**
    * A job that is about to be stored.
    *
-   * @param job its state, with the payload as {@link LargeContents#write} has returned it
+   * @param job its state
    * @param isClaimed whether this requester keeps it, or leaves it in the store
    */
-  record NewJob(
-      Job job, String history, Content payload, JobStore.@Nullable Key key, boolean isClaimed) {}
+  record NewJob(Job job, String history, JobStore.@Nullable Key key, boolean isClaimed) {
+    Content payload() {
+      return job.spec().payload();
+    }
+  }
 
   private record Insertion(NewJob row, Consumer<JobId> answer) {}
 
@@ -146,7 +152,8 @@ final class JobTables {
       }
       if (holder.equals(job.id())) {
         Reason first = row.isClaimed() ? null : firstReason(job);
-        insertRow(batch, row, first, attach(batch, job.id(), row.payload()));
+        insertRow(batch, row, first);
+        files.use(batch, job, SqlJobFiles.Role.PAYLOAD, job.payload());
         insertDetails(batch, job);
         inserted.add(job);
       }
@@ -198,8 +205,8 @@ final class JobTables {
     JobStore.Key key = row.key();
     Reason first =
         key == null && job.options().uniqueKey() == null ? firstReason(job) : Reason.PREDECESSOR;
-    insertRow(
-        batch, row, first, used(batch, job.id(), contents.insert(batch, job.id(), row.payload())));
+    files.insert(batch, job);
+    insertRow(batch, row, first);
     insertDetails(batch, job);
     if (first == Reason.PREDECESSOR) {
       batch.add(sql("insert_arrival"), arrivalRow(job, key, 0));
@@ -268,11 +275,8 @@ final class JobTables {
 
   /**
    * @param first what the job waits for; absent if it is claimed
-   * @param payload the values of the payload's columns
    */
-  private void insertRow(
-      WriteBatch batch, NewJob row, @Nullable Reason first, List<@Nullable Object> payload)
-      throws SQLException {
+  private void insertRow(WriteBatch batch, NewJob row, @Nullable Reason first) throws SQLException {
     JobSpec job = row.job().spec();
     JobOptions options = job.options();
     Concurrency key = options.concurrency();
@@ -292,6 +296,7 @@ final class JobTables {
         idOf(job.parent()),
         Columns.nanos(row.job().submittedAt()),
         row.payload().size(),
+        row.payload().hasBlobs() ? row.payload().inlineSize() : null,
         first == null ? null : first.name(),
         Lanes.of(job),
         dueAt,
@@ -310,7 +315,7 @@ final class JobTables {
         values.toArray());
     List<@Nullable Object> submission =
         new ArrayList<>(List.of(Columns.id(job.id()), HistoryText.submission(row.history())));
-    submission.addAll(payload);
+    submission.addAll(ContentColumns.of(row.payload()));
     batch.add(sql("insert_submission"), submission.toArray());
   }
 
@@ -336,24 +341,6 @@ final class JobTables {
       return Reason.PREDECESSOR;
     }
     return job.needsPromotion() ? Reason.TIME : Reason.WORKER;
-  }
-
-  /** The values of the four columns of a payload or result. */
-  private List<@Nullable Object> attach(WriteBatch batch, JobId job, @Nullable Content content)
-      throws SQLException {
-    if (content == null) {
-      return Arrays.asList(null, null, null, null);
-    }
-    return used(batch, job, contents.attach(batch, content));
-  }
-
-  /** Notes that a job uses the large content that these values name, if they name one. */
-  private List<@Nullable Object> used(WriteBatch batch, JobId job, List<@Nullable Object> values)
-      throws SQLException {
-    if (values.getLast() != null) {
-      batch.add(sql("use_content"), values.getLast(), Columns.id(job));
-    }
-    return values;
   }
 
   /**
@@ -428,12 +415,13 @@ final class JobTables {
     if (job.finishedAt() != null) {
       statement = "finish_job";
       long size =
-          job.spec().payload().size() + (change.result() == null ? 0 : change.result().size());
+          job.spec().payload().inlineSize()
+              + (change.result() == null ? 0 : change.result().inlineSize());
       Collections.addAll(values, Columns.nanos(job.finishedAt()), size);
-      values.addAll(attach(batch, job.id(), change.result()));
+      values.addAll(ContentColumns.of(change.result()));
     } else if (job.isParent()) {
       statement = "await_children";
-      values.addAll(attach(batch, job.id(), change.result()));
+      values.addAll(ContentColumns.of(change.result()));
       batch.add(
           sql("insert_fan_out"),
           Columns.id(job.id()),
@@ -665,7 +653,7 @@ final class JobTables {
         expiry,
         row.getInt("version"),
         row.getString("history"),
-        contents.read(row, "payload"));
+        ContentColumns.read(row, "payload", blobs));
   }
 
   /** Decodes a claimed job, whose payload may be damaged. */
@@ -722,14 +710,13 @@ final class JobTables {
 
   private Optional<Content> content(JobId id, String name, String tableAndKey) {
     String query =
-        "SELECT #_type, #_digest, #, #_large, (SELECT size FROM large_contents WHERE"
-            + " large_contents.id = #_large) AS #_large_size FROM "
+        "SELECT #_type, #_digest, #, #_whole_size FROM "
             + tableAndKey
             + " = ? AND #_type IS NOT NULL";
     return reads
         .sql(query.replace("#", name))
         .param(Columns.id(id))
-        .query((row, _) -> contents.read(row, name))
+        .query((row, _) -> ContentColumns.read(row, name, blobs))
         .optional();
   }
 

@@ -5,17 +5,24 @@ import io.grapevine.coordination.ChildList;
 import io.grapevine.coordination.ChildPolicy;
 import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.JoinedResults;
+import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.job.Content;
+import io.grapevine.job.FileEntry;
 import io.grapevine.job.Job;
+import io.grapevine.job.data.Blob;
+import io.grapevine.job.data.Digest;
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * What the check of a list of children has found.
  *
  * @param children without the last step
  * @param bytes of the list or of its payloads, whichever is more. The common members of a batch are
- *     copied into each item.
+ *     copied into each item. A file counts once, and not at all if the parent's payload has it.
  */
 record ListSummary(int children, boolean hasLastStep, long bytes) {
 
@@ -47,12 +54,27 @@ record ListSummary(int children, boolean hasLastStep, long bytes) {
         }
         hasLastStep = child.isLast();
         children += hasLastStep ? 0 : 1;
-        payloads += child.payload().size();
+        payloads +=
+            child.payload().body().size()
+                + FileFolder.MIN_FILE_BYTES * child.payload().files().stream().count();
       }
     } catch (ChildList.MalformedListException malformed) {
       throw refused(children + 1, String.valueOf(malformed.getMessage()));
     }
-    return new ListSummary(children, hasLastStep, Math.max(list.size(), payloads));
+    return new ListSummary(
+        children,
+        hasLastStep,
+        Math.max(list.bytes().size(), payloads) + newBytes(list, parent.spec().payload()));
+  }
+
+  private static long newBytes(Content list, Content payload) {
+    Set<Digest> known =
+        payload.blobs().map(Blob::digest).collect(Collectors.toCollection(HashSet::new));
+    return list.files().stream()
+        .map(FileEntry::blob)
+        .filter(it -> known.add(it.digest()))
+        .mapToLong(Blob::size)
+        .sum();
   }
 
   private static Optional<String> refusal(Job parent, Child child, ChildPolicy policy)

@@ -8,12 +8,15 @@ import io.grapevine.coordination.ChildPolicy;
 import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.JoinedResults;
 import io.grapevine.coordination.StoreAccessException;
-import io.grapevine.coordination.machine.Spool;
+import io.grapevine.coordination.machine.DiskFullException;
+import io.grapevine.coordination.machine.DiskRoom;
+import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
+import io.grapevine.job.FileList;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -23,12 +26,15 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Usage;
+import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.job.data.WellFormedText;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.StalledTrees;
 import io.grapevine.storage.jobs.ListSummary.RefusedException;
 import io.grapevine.storage.jobs.ParentState.Phase;
+import io.grapevine.storage.jobs.SqlJobFiles.Role;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.GroupWriter;
@@ -67,6 +73,9 @@ final class Parent {
 
   static final int PORTION_BYTES = 4 << 20;
 
+  /** Each line in a list of files becomes a row, which costs about so many times its length. */
+  private static final int FILE_ROW_WEIGHT = 16;
+
   /** The most levels of children below a root. */
   private static final int MAX_DEPTH = 16;
 
@@ -85,7 +94,6 @@ final class Parent {
       JobTables tables,
       SqlJobTrees trees,
       ChildPolicy policy,
-      Spool spool,
       InstantSource clock) {
     Database database() {
       return backend.database();
@@ -140,7 +148,10 @@ final class Parent {
     this.version = row.version();
   }
 
-  static void takeStep(Context context, JobId id) throws IOException {
+  /**
+   * @param isStalled whether its steps have found no room for too long, so that it has to fail
+   */
+  static void takeStep(Context context, JobId id, boolean isStalled) throws IOException {
     for (Row row : context.trees().query("load_parent", Parent::row, (Object) Columns.id(id))) {
       if (!row.requester().equals(context.self().toString())) {
         takeOver(context, id, row);
@@ -157,7 +168,7 @@ final class Parent {
                         tables.sql("load_jobs"),
                         tables::claimed,
                         context.database().dialect().anyOf(List.of(id))));
-        new Parent(context, row, JobTables.load(stored.getFirst())).takeStep();
+        new Parent(context, row, JobTables.load(stored.getFirst())).takeStep(isStalled);
       }
     }
   }
@@ -181,7 +192,7 @@ final class Parent {
                   context.clock().millis());
             });
     if (taken > 0) {
-      takeStep(context, id);
+      takeStep(context, id, false);
     }
   }
 
@@ -199,8 +210,11 @@ final class Parent {
         QueueWatch.time(row, "expires_at"));
   }
 
-  private void takeStep() throws IOException {
+  private void takeStep(boolean isStalled) throws IOException {
     try {
+      if (isStalled) {
+        state.askedToStop(StalledTrees.NO_ROOM, isRetry(), true);
+      }
       advance();
     } catch (RefusedException refused) {
       abort(
@@ -342,6 +356,10 @@ final class Parent {
       if (job.job().isParent()) {
         commit();
       } else {
+        if (!spec.isBatch()) {
+          JobId repeated = requireNonNull(spec.options().retryOf());
+          writes.add(batch -> tables.files.shareResult(batch, repeated, spec.id(), Role.RESULT));
+        }
         record(
             new JobEvent.FannedOut(spec.id(), context.clock().instant(), null, null),
             spec.isBatch() ? null : list);
@@ -376,17 +394,35 @@ final class Parent {
     int end = Math.min(state.listed(), place + PORTION);
     Map<Integer, Job> earlier = earlierChildren(place, end);
     JobOptions earlierOptions = earlierOptions();
-    ChildList entries = new ChildList(list(), spec.type(), state.offset());
+    Content list = list();
+    ChildList entries = new ChildList(list, spec.type(), state.offset());
     for (long bytes = 0; place < end && bytes < PORTION_BYTES; ) {
       Child child = requireNonNull(entries.next());
       Job before = earlier.get(++place);
       if (!adopt(place, before)) {
         link(place, insert(grouped(retried(child, before, earlierOptions))));
       }
-      bytes += child.payload().size();
+      bytes +=
+          child.payload().body().size() + FILE_ROW_WEIGHT * child.payload().files().text().size();
     }
     state.expanded(place - state.made(), entries.offset());
+    if (place == state.listed() && !spec.isBatch() && !list.files().isEmpty()) {
+      releaseFiles(list, entries.next());
+    }
     commit();
+  }
+
+  /**
+   * Leaves the files of the list to the children, so that each goes when its children have
+   * succeeded. A retry needs only those of the children that have failed.
+   */
+  private void releaseFiles(Content list, @Nullable Child lastStep) {
+    FileList needed = lastStep == null ? FileList.EMPTY : lastStep.payload().files();
+    writes.add(
+        batch -> {
+          tables.files.releaseResult(batch, spec.id());
+          tables.files.use(batch, spec, Role.RESULT, list.largeParts().toList(), needed);
+        });
   }
 
   private void inherit() {
@@ -412,8 +448,13 @@ final class Parent {
   /** The children of the job that this one retries, by their places. */
   private Map<Integer, Job> earlierChildren(int after, int end) {
     Map<Integer, Job> byPlace = new HashMap<>();
-    if (isRetry()) {
-      List<JobId> ids = childrenBetween(requireNonNull(spec.options().retryOf()), after, end);
+    JobId repeated = isRetry() ? spec.options().retryOf() : null;
+    if (repeated != null
+        && !context
+            .trees()
+            .query("is_reusable", JobTables::id, (Object) Columns.id(repeated))
+            .isEmpty()) {
+      List<JobId> ids = childrenBetween(repeated, after, end);
       tables.findAll(ids).forEach((id, child) -> byPlace.put(after + 1 + ids.indexOf(id), child));
     }
     return byPlace;
@@ -465,12 +506,20 @@ final class Parent {
   }
 
   private JobId insert(Child child) throws IOException {
-    if (!context.database().room().fitsResult(ROW_BYTES + 1 + child.payload().size())) {
-      throw new Spool.FullException(child.payload().size(), null);
+    Content payload = child.payload();
+    // Its files are in the store already, and so is all of a last step.
+    long newBytes =
+        state.phase() == Phase.JOINING ? 0 : payload.largeParts().mapToLong(Blob::size).sum();
+    DiskRoom disk = context.database().room();
+    if (!disk.fitsResult(ROW_BYTES + 1 + payload.inlineSize())
+        || newBytes > Math.max(0, disk.forTrees())) {
+      throw new DiskFullException(payload.body().size(), null);
+    }
+    if (newBytes > 0) {
+      tables.files.put(spec.id(), payload.largeParts());
     }
     JobEvent.Submitted entry = context.policy().entry(spec, child);
-    SqlJobStore jobs = context.backend().jobs();
-    JobTables.NewJob stored = jobs.unclaimed(entry, jobs.keep(child.payload()), null);
+    JobTables.NewJob stored = context.backend().jobs().unclaimed(entry, null);
     writes.add(batch -> tables.insert(batch, stored, _ -> {}));
     children.add(entry);
     return entry.job();
@@ -549,14 +598,16 @@ final class Parent {
 
   /** Stores the results of the children as one content. */
   private Content joinedResults(@Nullable String member, Content arguments) throws IOException {
-    try (Spool.Scope files = context.spool().open();
+    try (FileFolder.Scope files = context.database().folder().open(DiskRoom::forTrees);
         JoinedResults joined = new JoinedResults(files, member)) {
       for (int place = 0; place < state.made(); place += SqlJobTrees.PAGE) {
         for (JobTrees.Ended child : context.trees().inOrder(spec.id(), place)) {
           joined.add(child.result().get());
         }
       }
-      return context.backend().jobs().keep(joined.finish(arguments));
+      return tables.files.keep(spec.id(), joined.finish(arguments));
+    } catch (IllegalArgumentException tooMany) {
+      throw new RefusedException("its results cannot be joined, because " + tooMany.getMessage());
     }
   }
 
@@ -608,8 +659,15 @@ final class Parent {
             receipt,
             delivery == null || state.summary() == null ? 0 : delivery.reward());
     Content kept = state.keepsList() && !spec.isBatch() ? list() : result;
-    if (kept != null && kept.bytes().isDamaged()) {
+    if (kept != null && kept.isDamaged()) {
       throw new UncheckedIOException(new DamagedDataException("the list or the result is damaged"));
+    }
+    if (!state.keepsList()) {
+      writes.add(
+          batch -> {
+            tables.files.releaseResult(batch, spec.id());
+            tables.files.use(batch, spec, Role.RESULT, result);
+          });
     }
     writes.add(
         batch -> batch.afterRows(last -> last.execute(sql("add_size"), state.bytes(), id())));

@@ -1,12 +1,16 @@
 package io.grapevine.storage.jobs;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.grapevine.coordination.loop.PeriodicTask;
-import io.grapevine.coordination.machine.Spool;
+import io.grapevine.coordination.machine.DiskFullException;
 import io.grapevine.job.JobId;
+import io.grapevine.scheduler.StalledTrees;
 import io.grapevine.storage.sql.Columns;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -46,6 +50,9 @@ final class ParentWatch implements AutoCloseable {
 
   /** The parents whose latest step has failed, which was logged. */
   private final Set<JobId> failing = ConcurrentHashMap.newKeySet();
+
+  /** Since when each step of a parent has failed for lack of room. */
+  private final Map<JobId, Instant> withoutRoom = new ConcurrentHashMap<>();
 
   ParentWatch(Parent.Context context) {
     this.context = context;
@@ -97,13 +104,18 @@ final class ParentWatch implements AutoCloseable {
 
   private void takeStep(JobId parent) {
     Duration delay = RETRY_DELAY;
+    Instant now = context.clock().instant();
+    Instant stalledAt = requireNonNullElse(withoutRoom.remove(parent), now);
     try {
-      Parent.takeStep(context, parent);
+      Parent.takeStep(context, parent, stalledAt.plus(StalledTrees.PATIENCE).isBefore(now));
       failing.remove(parent);
       delay = STEP_DELAY;
     } catch (Parent.OvertakenException _) {
       delay = STEP_DELAY;
     } catch (IOException | RuntimeException failure) {
+      if (isDiskFull(failure)) {
+        withoutRoom.put(parent, stalledAt);
+      }
       if (failing.add(parent) && !task.isClosed()) {
         LOG.warn("Job {} cannot go on with its children now, and keeps trying", parent, failure);
       }
@@ -132,14 +144,17 @@ final class ParentWatch implements AutoCloseable {
 
   /** Clients read this, so it leaves the details of the store to the log. */
   private static String obstacle(Exception failure) {
-    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      if (cause instanceof Spool.FullException) {
-        return "The disk of the requester has no room for its children or their results. Free some"
-            + " space, or cancel the job.";
-      }
+    if (isDiskFull(failure)) {
+      return "The disk of the requester has no room for its children or their results. Free some"
+          + " space, or cancel the job.";
     }
     return "The requester cannot store its children or their results, and keeps trying. Its log"
         + " says why.";
+  }
+
+  private static boolean isDiskFull(@Nullable Throwable failure) {
+    return failure instanceof DiskFullException
+        || (failure != null && isDiskFull(failure.getCause()));
   }
 
   @Override

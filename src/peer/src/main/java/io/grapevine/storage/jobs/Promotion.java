@@ -265,11 +265,18 @@ final class Promotion {
       laneOf(job).ifPresent(lane -> lanes.add(new Object[] {lane, Columns.id(job.id())}));
     }
     batch.executeAll(tables.sql("set_lane"), lanes);
-    RowMapper<Object[]> contentAndJob =
-        (row, _) -> new Object[] {row.getBytes("payload_large"), row.getBytes("job")};
-    for (Object[] use : batch.queryAll(tables.sql("pass_result"), contentAndJob, payloads)) {
-      if (use[0] != null) {
-        batch.add(tables.sql("use_content"), use);
+    RowMapper<Optional<JobId>> ifHasBlobs =
+        (row, _) ->
+            row.getObject("payload_whole_size") == null
+                ? Optional.empty()
+                : Optional.of(Columns.job(row, "job"));
+    for (Optional<JobId> job : batch.queryAll(tables.sql("pass_result"), ifHasBlobs, payloads)) {
+      if (job.isPresent()) {
+        tables.files.shareResult(
+            batch,
+            requireNonNull(sources.get(job.get())).id(),
+            job.get(),
+            SqlJobFiles.Role.PAYLOAD);
       }
     }
   }

@@ -107,9 +107,10 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
    */
   synchronized void changed(JobSpec job, int sign) {
 
-    Size size = new Size(sign, sign * job.payload().size());
+    Size size = new Size(sign, sign * job.payload().inlineSize());
     current.add(job.client(), size);
-    (sign > 0 ? stored : ended).merge(job.client(), new Size(1, job.payload().size()), Size::plus);
+    (sign > 0 ? stored : ended)
+        .merge(job.client(), new Size(1, job.payload().inlineSize()), Size::plus);
   }
 
   private Duration count() {

@@ -40,8 +40,9 @@ import org.springframework.jdbc.core.simple.JdbcClient;
  * <em>account</em> go first, which is one client's jobs with one outcome. So one client cannot push
  * out the results of the others, nor can many cancellations push out a few failures.
  *
- * <p>Before any success is deleted for its size, the large payloads of successes are dropped, since
- * a client comes back for the result. They are also dropped when SQLite's disk nears its reserve.
+ * <p>Only the bytes in rows count here, so no file pushes out a job; see {@link FileRetention}.
+ * Before any success is deleted for its size, the large payloads of successes are dropped, since a
+ * client comes back for the result. They are also dropped when SQLite's disk nears its reserve.
  *
  * <p>A tree counts as one job with the size of all, and the children follow when its root is
  * deleted. A job stays as long as its callback is pending, and until the jobs that wait for it have
@@ -57,8 +58,8 @@ final class Retention implements AutoCloseable {
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(60);
 
   /**
-   * The minimum retention of a large job. A single result may exceed the whole byte limit, and its
-   * client still needs time to read it.
+   * The minimum retention of a large tree. Its rows may exceed the whole byte limit, and its client
+   * still needs time to read them.
    */
   private static final Duration MIN_LARGE_KEPT = Duration.ofMinutes(10);
 
@@ -142,7 +143,6 @@ final class Retention implements AutoCloseable {
     deleteSurplus(successes);
     deleteSurplus(accounts.stream().filter(account -> account.outcome.isDead()).toList());
     counts.countKeys().forEach(this::deleteOldKeys);
-    database.contents().deleteUnused(() -> !task.isClosed());
     shrinkFile();
   }
 

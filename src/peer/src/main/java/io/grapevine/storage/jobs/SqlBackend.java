@@ -6,7 +6,6 @@ import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.ScheduleStore;
 import io.grapevine.coordination.SharedStore;
-import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
@@ -43,6 +42,7 @@ public final class SqlBackend implements AutoCloseable {
   final QueueWatch queue;
   final SqlJobTrees trees;
   final Retention retention;
+  final FileRetention fileRetention;
   final SqlCallbackStore callbacks;
   final SharedStore shared;
 
@@ -71,6 +71,7 @@ public final class SqlBackend implements AutoCloseable {
     this.queue = new QueueWatch(database, tables, claims, queues, clock, this::wakeParent);
     this.trees = new SqlJobTrees(database, tables);
     this.retention = new Retention(database, tables, counts, config, clock, cache::remove);
+    this.fileRetention = new FileRetention(database, tables.files, config, clock);
     this.callbacks = new SqlCallbackStore(self, database, tables);
     this.shared = config.mayBeShared() ? new SqlSharedStore(database) : SharedStore.NONE;
     this.jobs = new SqlJobStore(this);
@@ -103,9 +104,9 @@ public final class SqlBackend implements AutoCloseable {
   }
 
   /** Starts making the children of parents, and ending those parents. Only a requester does. */
-  public void startParentWatch(ChildPolicy policy, Spool spool) {
+  public void startParentWatch(ChildPolicy policy) {
     ParentWatch watch =
-        new ParentWatch(new Parent.Context(self, this, tables, trees, policy, spool, clock));
+        new ParentWatch(new Parent.Context(self, this, tables, trees, policy, clock));
     parents = watch;
     watch.start();
   }
@@ -149,6 +150,7 @@ public final class SqlBackend implements AutoCloseable {
             });
     lease.keep(ownership, claims);
     queue.start(ownership);
+    fileRetention.start();
     if (ownership.takesOver()) {
       counts.start();
     }
@@ -218,6 +220,7 @@ public final class SqlBackend implements AutoCloseable {
     counts.close();
     claims.close();
     retention.close();
+    fileRetention.close();
     lease.close();
   }
 }

@@ -5,6 +5,7 @@ import static io.grapevine.storage.jobs.StoreFailures.cause;
 import static io.grapevine.storage.jobs.StoreFailures.read;
 import static java.util.Objects.requireNonNull;
 
+import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.JobLogs;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
@@ -36,7 +37,6 @@ import io.grapevine.storage.jobs.UnfinishedJob.Change;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.GroupWriter;
-import io.grapevine.storage.sql.LargeContents;
 import io.grapevine.storage.sql.StoreException;
 import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;
@@ -54,7 +54,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -100,7 +99,6 @@ public final class SqlJobStore implements JobStore {
   final SqlBackend backend;
   private final Database database;
   private final GroupWriter writer;
-  private final LargeContents contents;
   private final JobTables tables;
   private final Claims claims;
   private final JobCache cache;
@@ -109,7 +107,6 @@ public final class SqlJobStore implements JobStore {
     this.backend = backend;
     this.database = backend.database();
     this.writer = database.writer();
-    this.contents = database.contents();
     this.tables = backend.tables;
     this.claims = backend.claims;
     this.cache = backend.cache;
@@ -121,12 +118,13 @@ public final class SqlJobStore implements JobStore {
   }
 
   @Override
-  public Content keep(Content payload) {
-    try {
-      return contents.write(payload, () -> true).join();
-    } catch (CompletionException unwritable) {
-      throw accessException(unwritable);
-    }
+  public JobFiles files() {
+    return tables.files;
+  }
+
+  @Override
+  public Content keep(JobId job, Content payload) {
+    return tables.files.keep(job, payload);
   }
 
   @Override
@@ -156,9 +154,9 @@ public final class SqlJobStore implements JobStore {
       List<JobEvent.Submitted> events, List<Key> keys) {
     List<NewJob> rows = new ArrayList<>();
     for (JobEvent.Submitted event : events) {
-      rows.add(
-          unclaimed(
-              event, keep(event.spec().payload()), keys.isEmpty() ? null : keys.get(rows.size())));
+      // One owner pins the blobs of all these jobs, until the last of them is stored.
+      var _ = keep(events.getFirst().job(), event.spec().payload());
+      rows.add(unclaimed(event, keys.isEmpty() ? null : keys.get(rows.size())));
     }
     List<JobId> ids = new ArrayList<>();
     Write write =
@@ -169,7 +167,7 @@ public final class SqlJobStore implements JobStore {
           }
         };
     return writer
-        .submitNew(write, rows.stream().mapToLong(row -> row.payload().bytes().heapSize()).sum())
+        .submitNew(write, rows.stream().mapToLong(row -> row.payload().inlineSize()).sum())
         .handle(
             (_, failure) -> {
               if (failure == null) {
@@ -194,7 +192,7 @@ public final class SqlJobStore implements JobStore {
    */
   public Runnable insertWith(Connection transaction, JobEvent.Submitted event, @Nullable Key key)
       throws SQLException {
-    NewJob row = unclaimed(event, event.spec().payload(), key);
+    NewJob row = unclaimed(event, key);
     database.writeWith(transaction, batch -> tables.insertArrival(batch, row));
     return () -> arrived(row);
   }
@@ -204,7 +202,7 @@ public final class SqlJobStore implements JobStore {
    * waits, and jobs are stored in the order of the calls.
    */
   public CompletableFuture<Void> relay(JobEvent.Submitted event, @Nullable Key key) {
-    NewJob row = unclaimed(event, event.spec().payload(), key);
+    NewJob row = unclaimed(event, key);
     return writer
         .submitNew(batch -> tables.insertArrival(batch, row), row.payload().size())
         .thenRun(() -> arrived(row));
@@ -217,9 +215,9 @@ public final class SqlJobStore implements JobStore {
         row.key() != null || options.uniqueKey() != null || row.job().spec().needsPromotion());
   }
 
-  NewJob unclaimed(JobEvent.Submitted event, Content payload, @Nullable Key key) {
+  NewJob unclaimed(JobEvent.Submitted event, @Nullable Key key) {
     String history = HistoryText.line(0, event);
-    return new NewJob(Job.submitted(event), history, payload, key, false);
+    return new NewJob(Job.submitted(event), history, key, false);
   }
 
   private CompletableFuture<Submission> unlessRepeated(
@@ -270,8 +268,7 @@ public final class SqlJobStore implements JobStore {
     var _ =
         insertRow(
                 event.spec(),
-                payload ->
-                    new NewJob(write.change().job(), write.change().history(), payload, key, true),
+                () -> new NewJob(write.change().job(), write.change().history(), key, true),
                 batch -> {
                   write.prepare(batch, first);
                   return true;
@@ -300,7 +297,7 @@ public final class SqlJobStore implements JobStore {
   CompletableFuture<Optional<JobId>> enqueueIf(
       JobEvent.Submitted event, @Nullable Key key, Condition condition) {
     JobSpec job = event.spec();
-    return insertRow(job, payload -> unclaimed(event, payload, key), condition)
+    return insertRow(job, () -> unclaimed(event, key), condition)
         .thenApply(
             id -> {
               if (id.equals(Optional.of(job.id()))) {
@@ -311,22 +308,18 @@ public final class SqlJobStore implements JobStore {
             });
   }
 
-  /** Stores a large payload, and then the job that names it. */
   private CompletableFuture<Optional<JobId>> insertRow(
-      JobSpec job, Function<Content, NewJob> row, Condition condition) {
+      JobSpec job, Supplier<NewJob> row, Condition condition) {
     AtomicReference<@Nullable JobId> answer = new AtomicReference<>();
-    return contents
-        .write(job.payload(), () -> true)
-        .thenCompose(
-            payload ->
-                writer.submitNew(
-                    batch -> {
-                      answer.set(null);
-                      if (condition.holds(batch)) {
-                        tables.insert(batch, row.apply(payload), answer::set);
-                      }
-                    },
-                    payload.bytes().heapSize()))
+    return writer
+        .submitNew(
+            batch -> {
+              answer.set(null);
+              if (condition.holds(batch)) {
+                tables.insert(batch, row.get(), answer::set);
+              }
+            },
+            job.payload().inlineSize())
         .handle(
             (_, failure) -> {
               if (failure != null) {
@@ -406,13 +399,12 @@ public final class SqlJobStore implements JobStore {
   @Override
   public CompletableFuture<Void> appendAll(List<JobEvent> events, @Nullable Content result) {
     JobId id = events.getFirst().job();
-    if (result == null) {
-      return change(id, job -> job.addAll(events, null));
+    if (result == null || !result.hasBlobs()) {
+      return change(id, job -> job.addAll(events, result));
     }
     // A result comes with the last event of its job, so no other event can overtake this one.
     UnfinishedJob claimed = claims.find(id).orElse(null);
-    return contents
-        .write(result, () -> true)
+    return CompletableFuture.supplyAsync(() -> keep(id, result), Thread::startVirtualThread)
         .exceptionally(
             failure -> {
               Optional.ofNullable(claimed).ifPresent(UnfinishedJob::markBroken);
@@ -444,7 +436,9 @@ public final class SqlJobStore implements JobStore {
     Write write =
         batch -> {
           written.prepare(batch, job.change());
-          update(batch, written.change());
+          Change change = written.change();
+          update(batch, change);
+          tables.files.use(batch, change.job().spec(), SqlJobFiles.Role.RESULT, change.result());
         };
     var _ =
         writer
@@ -609,6 +603,7 @@ public final class SqlJobStore implements JobStore {
   @Override
   public long bytesStoredBy(String client) {
     return backend.counts.size(client).bytes()
+        + files().heldBytes(client)
         + read(() -> backend.retention.bytesSparedFor(client));
   }
 

@@ -7,8 +7,8 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.data.Digest;
 import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.ContentColumns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Statements;
 import io.grapevine.storage.sql.WriteBatch;
@@ -95,7 +95,10 @@ final class SqlJobTrees implements JobTrees {
 
   private Ended ended(ResultSet row, int number) throws SQLException {
     JobId job = Columns.job(row, "job");
-    Content small = row.getBytes("result") == null ? null : database.contents().read(row, "result");
+    Content small =
+        row.getBytes("result") == null
+            ? null
+            : ContentColumns.read(row, "result", database.blobs());
     return new Ended(
         job,
         row.getInt("place"),
@@ -107,7 +110,7 @@ final class SqlJobTrees implements JobTrees {
   /** A result that has to be there. If it is not, it counts as damaged. */
   Content resultOf(JobId job) {
     return StoreFailures.read(() -> tables.result(job))
-        .orElseGet(() -> database.contents().lost(Digest.of(Columns.id(job))));
+        .orElseGet(() -> ContentColumns.damaged("result"));
   }
 
   @Override

@@ -1,20 +1,22 @@
 package io.grapevine.storage.jobs;
 
 import io.grapevine.coordination.ResultStore;
+import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.Usage;
 import io.grapevine.job.data.DamagedDataException;
-import io.grapevine.job.data.Digest;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.ContentColumns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.StoreException;
 import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.StoredResult;
+import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -26,20 +28,23 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.core.RowMapper;
 
-/** The unacknowledged results of one worker in SQL. */
+/** The unacknowledged results of one worker in SQL. Their blobs stay in the worker's folder. */
 public final class SqlResultStore implements ResultStore {
   private static final Logger LOG = LoggerFactory.getLogger(SqlResultStore.class);
   private static final String BY_KEY =
       " WHERE worker = ? AND requester = ? AND job = ? AND attempt = ? AND reservation = ?";
 
+  private static final String COLUMNS =
+      "media_type AS result_type, digest AS result_digest, whole_size AS result_whole_size";
+
   private final Database database;
+  private final PeerId self;
   private final String worker;
 
   /** The result writes that are in progress. */
@@ -48,6 +53,7 @@ public final class SqlResultStore implements ResultStore {
   /** Creates the store for one worker, in a database that other workers may share. */
   public SqlResultStore(Database database, PeerId worker) {
     this.database = database;
+    this.self = worker;
     this.worker = worker.toString();
   }
 
@@ -55,8 +61,10 @@ public final class SqlResultStore implements ResultStore {
   public CompletableFuture<List<StoredResult>> recall() {
     String sql =
         "SELECT requester, job, attempt, reservation, finished_at, run_time, payload_size,"
-            + " digest, coalesce((SELECT size FROM large_contents WHERE id = large),"
-            + " length(content)) AS size FROM worker_results WHERE worker = ?";
+            + " length(content) AS size, "
+            + COLUMNS
+            + ", CASE WHEN whole_size IS NOT NULL THEN content END AS result FROM worker_results"
+            + " WHERE worker = ?";
     return soundRows(sql, (row, _) -> about(row));
   }
 
@@ -81,28 +89,49 @@ public final class SqlResultStore implements ResultStore {
                 .toList());
   }
 
-  private static StoredResult about(ResultSet row) throws SQLException {
+  /** Describes a result, and pins its blobs. */
+  private StoredResult about(ResultSet row) throws SQLException {
     long size = row.getLong("size");
+    Assignment assignment = assignment(row);
+    Content packed = row.getBytes("result") == null ? null : pinned(row, assignment);
     return new StoredResult(
-        assignment(row),
-        Digest.ofDigest(row.getBytes("digest")),
-        size,
-        new Usage(Duration.ofNanos(row.getLong("run_time")), row.getLong("payload_size"), size),
+        assignment,
+        packed == null ? Columns.digest(row, "result_digest") : packed.fingerprint(),
+        packed == null ? size : packed.inlineSize(),
+        new Usage(
+            Duration.ofNanos(row.getLong("run_time")),
+            row.getLong("payload_size"),
+            packed == null ? size : packed.size()),
         Columns.instant(row, "finished_at"));
   }
 
+  /**
+   * Reads a result and pins its blobs. It counts as damaged if one is missing. They are not
+   * verified, because that would keep the requester waiting. Instead the delivery breaks at a
+   * damaged blob, which is then missing.
+   */
+  private Content pinned(ResultSet row, Assignment assignment) throws SQLException {
+    FileFolder.Scope scope = database.folder().of(assignment, self);
+    Content result = ContentColumns.read(row, "result", scope);
+    try {
+      return scope.add(result);
+    } catch (IOException | UncheckedIOException missing) {
+      return ContentColumns.damaged("result");
+    }
+  }
+
   @Override
-  @SuppressWarnings("ReferenceEquality") // the future identifies this write
   public CompletableFuture<Void> store(StoredResult about, Content result) {
     CompletableFuture<Void> done = new CompletableFuture<>();
     storing.put(about.assignment(), done);
-    BooleanSupplier isWanted = () -> storing.get(about.assignment()) == done;
+    CompletableFuture<Void> synced =
+        result.hasBlobs()
+            ? CompletableFuture.runAsync(
+                () -> sync(about.assignment(), result), Thread::startVirtualThread)
+            : CompletableFuture.completedFuture(null);
     var _ =
-        database
-            .contents()
-            .write(result, isWanted)
-            .thenCompose(
-                written -> database.writer().submit(batch -> insert(batch, about, written)))
+        synced
+            .thenCompose(_ -> database.writer().submit(batch -> insert(batch, about, result)))
             .whenComplete(
                 (_, failure) -> {
                   if (storing.remove(about.assignment(), done) && failure != null) {
@@ -114,6 +143,14 @@ public final class SqlResultStore implements ResultStore {
     return done;
   }
 
+  private void sync(Assignment assignment, Content result) {
+    try {
+      database.folder().of(assignment, self).addDurably(result.blobs());
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
+    }
+  }
+
   private void insert(WriteBatch batch, StoredResult about, Content result) throws SQLException {
     List<@Nullable Object> row = new ArrayList<>(key(about.assignment()));
     Collections.addAll(
@@ -121,37 +158,29 @@ public final class SqlResultStore implements ResultStore {
         Columns.nanos(about.since()),
         about.usage().runTime().toNanos(),
         about.usage().payloadSize());
-    row.addAll(database.contents().attach(batch, result));
+    row.addAll(ContentColumns.of(result));
     batch.add(
         "INSERT INTO worker_results (worker, requester, job, attempt, reservation, finished_at,"
-            + " run_time, payload_size, media_type, digest, content, large)"
+            + " run_time, payload_size, media_type, digest, content, whole_size)"
             + " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
         row.toArray());
   }
 
   @Override
   public CompletableFuture<Optional<Content>> load(Assignment assignment) {
-    String sql =
-        "SELECT media_type AS result_type, digest AS result_digest, content AS result,"
-            + " large AS result_large, (SELECT size FROM large_contents WHERE id = large)"
-            + " AS result_large_size FROM worker_results";
+    String sql = "SELECT " + COLUMNS + ", content AS result FROM worker_results";
     return read(() ->
             database
                 .reads()
                 .sql(sql + BY_KEY)
                 .params(key(assignment))
-                .query((row, _) -> database.contents().read(row, "result"))
+                .query((row, _) -> pinned(row, assignment))
                 .optional())
         .thenApply(result -> result.map(SqlResultStore::checked));
   }
 
-  /**
-   * Throws if a result is known to be damaged. A large result is not verified up front, because
-   * that would keep the requester waiting. Instead its delivery breaks at the damaged part, and the
-   * next load fails.
-   */
   private static Content checked(Content result) {
-    if (result.bytes().isDamaged()) {
+    if (result.isDamaged()) {
       throw new UncheckedIOException(new DamagedDataException("the stored result is damaged"));
     }
     return result;

@@ -150,7 +150,7 @@ final class UnfinishedJob {
   /** The heap that the pending entries use, approximately. */
   synchronized long pendingBytes() {
     Content result = pending.isEmpty() ? null : pending.getLast().result();
-    return text.length() + (result == null ? 0L : result.bytes().heapSize());
+    return text.length() + (result == null ? 0L : result.inlineSize());
   }
 
   /** Encodes the pending entries, without holding up the thread that adds more. */

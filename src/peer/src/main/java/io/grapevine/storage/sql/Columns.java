@@ -1,6 +1,7 @@
 package io.grapevine.storage.sql;
 
 import io.grapevine.job.JobId;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.peer.PeerId;
 import java.nio.ByteBuffer;
 import java.sql.ResultSet;
@@ -31,6 +32,10 @@ public final class Columns {
 
   public static JobId job(ResultSet row, String column) throws SQLException {
     return job(row.getBytes(column));
+  }
+
+  public static Digest digest(ResultSet row, String column) throws SQLException {
+    return Digest.ofDigest(row.getBytes(column));
   }
 
   public static PeerId peer(String text) {

@@ -4,6 +4,8 @@ import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import io.grapevine.coordination.machine.DiskGauge;
 import io.grapevine.coordination.machine.DiskRoom;
+import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.coordination.machine.TemporaryFolders;
 import io.grapevine.storage.sql.GroupWriter.ConnectionFactory;
 import java.io.File;
 import java.nio.channels.FileChannel;
@@ -17,10 +19,15 @@ import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.postgresql.ds.PGSimpleDataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.jdbc.UncategorizedSQLException;
+import org.springframework.jdbc.core.RowMapper;
 import org.springframework.jdbc.core.simple.JdbcClient;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import org.springframework.util.FileSystemUtils;
 
 /** An open database with up-to-date tables. One connection writes, and a few read. */
 public final class Database implements AutoCloseable {
@@ -36,6 +43,8 @@ public final class Database implements AutoCloseable {
   /** With one connection for all reads, a read has to outwait the slowest other one. */
   private static final Duration LONE_READER_WAIT = Duration.ofSeconds(15);
 
+  private static final Duration SCAN_LIMIT = Duration.ofMinutes(2);
+
   private final Dialect dialect;
   private final String name;
   private final DataSource tables;
@@ -44,11 +53,15 @@ public final class Database implements AutoCloseable {
   private final JdbcClient reads;
   private final Notifications notifications;
   private final InstantSource clock;
-  private final LargeContents contents = new LargeContents(this);
+  private final FileFolder folder;
+  private final BlobStore blobs;
   private final DiskGauge gauge = new DiskGauge(this::measure);
 
   /** The lock on the SQLite file, or the connection that keeps an in-memory database alive. */
   private final AutoCloseable resource;
+
+  /** Unlocks the folder, or deletes a temporary one. */
+  private AutoCloseable folderLease = () -> {};
 
   private Database(
       Dialect dialect,
@@ -78,6 +91,30 @@ public final class Database implements AutoCloseable {
             !isPooled,
             config.readers() == 1);
     this.clock = dialect == Dialect.POSTGRESQL ? new ServerClock(pool) : InstantSource.system();
+    this.folder =
+        new FileFolder(
+            isFile()
+                ? Path.of(name.replaceFirst("(\\.db)?$", "-files"))
+                : claimFolder(config.folder()),
+            isFile());
+    this.blobs = dialect == Dialect.SQLITE ? new FolderBlobs(this) : new PostgresBlobs(this);
+  }
+
+  /**
+   * Locks the wanted folder. If it is read-only or another process has it, a temporary one serves.
+   */
+  private Path claimFolder(@Nullable Path wanted) {
+    try {
+      if (wanted != null) {
+        folderLease = SqliteFile.lock(wanted);
+        return wanted;
+      }
+    } catch (StoreException unusable) {
+      LOG.debug("The files of this peer go into a temporary folder", unusable);
+    }
+    Path temporary = TemporaryFolders.newPath();
+    folderLease = () -> FileSystemUtils.deleteRecursively(temporary);
+    return temporary;
   }
 
   /**
@@ -144,7 +181,8 @@ public final class Database implements AutoCloseable {
             1,
             config.patience(),
             config.maxQueue(),
-            config.maxQueueBytes());
+            config.maxQueueBytes(),
+            config.folder());
     SchemaDataSource tables = new SchemaDataSource(Postgres.borrowing(pool), Postgres.schema(own));
     boolean isPooled = Postgres.examine(tables, name, tables.schema());
     Postgres.migrate(tables, name, Migrations.CORE, Database.class.getClassLoader());
@@ -342,9 +380,34 @@ public final class Database implements AutoCloseable {
     return notifications;
   }
 
-  /** Payloads and results that are too large for a row. */
-  public LargeContents contents() {
-    return contents;
+  /**
+   * Runs a query with subqueries for each row of a table, and without PostgreSQL's JIT. The planner
+   * overestimates such a query, and would compile it for most of a second at each run.
+   */
+  public <T> List<T> scan(String sql, RowMapper<T> mapper, Object... values) {
+    if (dialect == Dialect.SQLITE) {
+      return reads.sql(sql).params(values).query(mapper).list();
+    }
+    try (Connection connection = pool.getConnection()) {
+      // The pool rolls this transaction back, and undoes the settings.
+      connection.setAutoCommit(false);
+      connection.setNetworkTimeout(Runnable::run, (int) SCAN_LIMIT.toMillis());
+      JdbcClient transaction = JdbcClient.create(new SingleConnectionDataSource(connection, true));
+      transaction.sql("SET LOCAL jit = off").update();
+      return transaction.sql(sql).params(values).query(mapper).list();
+    } catch (SQLException failed) {
+      throw new UncategorizedSQLException("scan", null, failed);
+    }
+  }
+
+  /** The folder of the peer that uses this database. */
+  public FileFolder folder() {
+    return folder;
+  }
+
+  /** The bytes of the stored files. */
+  public BlobStore blobs() {
+    return blobs;
   }
 
   /** Completes the writes that wait, up to a time limit, and closes the connections. */
@@ -356,7 +419,8 @@ public final class Database implements AutoCloseable {
     notifications.close();
     writer.close();
     pool.close();
-    contents.close();
+    folder.close();
+    release(folderLease);
     release(resource);
   }
 }

@@ -1,5 +1,6 @@
 package io.grapevine.storage.sql;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param patience how long a group of writes is retried when the connection breaks
  * @param maxQueue most writes that wait
  * @param maxQueueBytes most bytes of all writes that wait, approximately
+ * @param folder for the peer's files, unless an SQLite file has them beside it; absent for a
+ *     temporary one
  */
 public record DatabaseConfig(
     String url,
@@ -24,7 +27,8 @@ public record DatabaseConfig(
     int readers,
     Duration patience,
     int maxQueue,
-    long maxQueueBytes) {
+    long maxQueueBytes,
+    @Nullable Path folder) {
 
   /**
    * Returns the defaults: four readers, retries for 3 s, and a queue of 32 768 writes or 128 MiB.
@@ -36,13 +40,19 @@ public record DatabaseConfig(
   /** Returns the defaults with a user and a password. */
   public static DatabaseConfig of(String url, @Nullable String user, @Nullable String password) {
     return new DatabaseConfig(
-        url, user, password, null, 4, Duration.ofSeconds(3), 32_768, 128L << 20);
+        url, user, password, null, 4, Duration.ofSeconds(3), 32_768, 128L << 20, null);
   }
 
   /** Returns a copy with another schema. */
   public DatabaseConfig inSchema(@Nullable String name) {
     return new DatabaseConfig(
-        url, user, password, name, readers, patience, maxQueue, maxQueueBytes);
+        url, user, password, name, readers, patience, maxQueue, maxQueueBytes, folder);
+  }
+
+  /** Returns a copy with another folder. */
+  public DatabaseConfig withFolder(@Nullable Path other) {
+    return new DatabaseConfig(
+        url, user, password, schema, readers, patience, maxQueue, maxQueueBytes, other);
   }
 
   /** Leaves out the password, and the URL, which may have one. */

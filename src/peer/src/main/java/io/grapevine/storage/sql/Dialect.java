@@ -2,12 +2,14 @@ package io.grapevine.storage.sql;
 
 import io.grapevine.coordination.StoreFault;
 import io.grapevine.job.JobId;
+import io.grapevine.job.data.Digest;
 import java.sql.SQLException;
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.sqlite.SQLiteErrorCode;
 
@@ -206,10 +208,19 @@ public enum Dialect {
 
   /** The parameter of the placeholders {@code anyOf} and {@code idTable}. */
   public String anyOf(Collection<JobId> ids) {
+    return list(ids, id -> HexFormat.of().formatHex(Columns.id(id)));
+  }
+
+  /** Like {@link #anyOf}, for digests. */
+  public String anyDigestOf(Collection<Digest> digests) {
+    return list(digests, Digest::hex);
+  }
+
+  private <T> String list(Collection<T> values, Function<T, String> hex) {
     StringJoiner list =
         this == SQLITE ? new StringJoiner(",", "[", "]") : new StringJoiner(",", "{", "}");
     String prefix = this == SQLITE ? "\"" : "\"\\\\x";
-    ids.forEach(id -> list.add(prefix + HexFormat.of().formatHex(Columns.id(id)) + "\""));
+    values.forEach(value -> list.add(prefix + hex.apply(value) + "\""));
     return list.toString();
   }
 

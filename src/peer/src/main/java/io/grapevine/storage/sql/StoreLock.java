@@ -17,7 +17,12 @@ public enum StoreLock {
   KEYS_AND_RATES,
 
   /** For appending to the ledger and shortening it. */
-  LEDGER;
+  LEDGER,
+
+  /**
+   * For deleting copies of blobs, since two peers could otherwise each rely on the other's copy.
+   */
+  BLOBS;
 
   /** Waits for the lock. */
   public void acquire(WriteBatch batch, Dialect dialect) throws SQLException {

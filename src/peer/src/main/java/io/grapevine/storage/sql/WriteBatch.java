@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -35,7 +36,7 @@ public final class WriteBatch {
 
   private final Set<Write> afterRows = new LinkedHashSet<>();
 
-  private final Map<ListWrite<?>, Gathered<?>> gathered = new LinkedHashMap<>();
+  private final SequencedMap<ListWrite<?>, Gathered<?>> gathered = new LinkedHashMap<>();
 
   /** A change that needs as few round trips for a list of items as for one. */
   @FunctionalInterface
@@ -238,8 +239,9 @@ public final class WriteBatch {
 
   /** Sends all INSERTs, then all UPDATEs, then all DELETEs. */
   void send() throws SQLException {
-    for (Gathered<?> list : gathered.values()) {
-      list.addTo(this);
+    // A list may gather the items of a further one.
+    while (!gathered.isEmpty()) {
+      gathered.pollFirstEntry().getValue().addTo(this);
     }
     for (String verb : List.of("INSERT", "UPDATE", "DELETE")) {
       for (String sql : used) {

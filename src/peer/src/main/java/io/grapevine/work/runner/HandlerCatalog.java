@@ -71,8 +71,13 @@ public final class HandlerCatalog implements WorkCatalog {
   @Override
   public List<PayloadError> check(WorkType type, Content payload) {
     Entry entry = entries.get(type);
+    if (inspectsPayloads(type) && !payload.files().isEmpty()) {
+      return List.of(new PayloadError("", "must be JSON without files"));
+    }
     if (entry == null
-        || (payload.isJson() ? !entry.handler.enforcesSchema() : entry.takesRawPayloads())) {
+        || ((payload.isJson() && !payload.files().isLone())
+            ? !entry.handler.enforcesSchema()
+            : entry.takesRawPayloads())) {
       return List.of();
     }
     // A payload that is off the heap needs no pool, because its check reserves from the heap

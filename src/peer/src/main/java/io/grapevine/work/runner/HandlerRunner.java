@@ -143,7 +143,7 @@ public final class HandlerRunner implements JobRunner {
 
   @Override
   public long room() {
-    return config.spool().latestRoom();
+    return config.folder().latestRoom();
   }
 
   @Override
@@ -271,7 +271,8 @@ public final class HandlerRunner implements JobRunner {
   private WorkResult result(HandlerRun run, WorkHandler handler) throws InterruptedException {
     Thread thread = Thread.currentThread();
     ClassLoader usual = thread.getContextClassLoader();
-    try (RunContext job = new RunContext(run, config.spool())) {
+    try (RunContext job =
+        new RunContext(run, config.folder().of(run.assignment(), config.self()))) {
       List<PayloadError> errors =
           job.withMemory(() -> catalog.check(handler.type(), job.payload()));
       if (!errors.isEmpty()) {

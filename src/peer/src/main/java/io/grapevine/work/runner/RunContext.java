@@ -1,6 +1,7 @@
 package io.grapevine.work.runner;
 
-import io.grapevine.coordination.machine.Spool;
+import io.grapevine.coordination.machine.BlobWriter;
+import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
@@ -10,41 +11,33 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.HeapBudget;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkFailedException;
-import io.grapevine.work.WorkResult;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.FileSystemUtils;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
 /** What a handler sees of its run. */
 final class RunContext implements WorkContext, AutoCloseable {
 
-  /**
-   * Limits concurrent hashing of large results. I/O-bound handlers have many slots, which must not
-   * all use the CPU at once.
-   */
-  private static final Semaphore DIGESTS =
-      new Semaphore(Runtime.getRuntime().availableProcessors(), true);
-
   private final HandlerRun run;
 
-  private final Spool.Scope spool;
+  private final FileFolder.Scope blobs;
   private final Queue<HeapBudget.Reserved> memory = new ConcurrentLinkedQueue<>();
   private @Nullable Output output;
+  private volatile @Nullable Path folder;
 
-  RunContext(HandlerRun run, Spool spool) {
+  RunContext(HandlerRun run, FileFolder.Scope blobs) {
     this.run = run;
-    this.spool = spool.of(run.assignment().attempt().job());
+    this.blobs = blobs;
   }
 
   @Override
@@ -102,23 +95,20 @@ final class RunContext implements WorkContext, AutoCloseable {
     if (output != null) {
       output.kept.discard();
     }
-    output = new Output(mediaType, spool.writer());
+    output = new Output(mediaType, blobs.writer());
     return output.kept;
   }
 
   @Override
-  public void movePayload(Path file) throws IOException {
-    spool.move(payload().bytes(), file);
+  public synchronized Path folder() throws IOException {
+    Path made = folder == null ? blobs.newFolder() : folder;
+    folder = made;
+    return made;
   }
 
   @Override
-  public WorkResult resultFrom(Path file, String mediaType)
-      throws IOException, InterruptedException {
-    Optional<Bytes> adopted =
-        Files.size(file) > Bytes.MAX_PIECE ? spool.adopt(file) : Optional.empty();
-    return adopted.isPresent()
-        ? new WorkResult(digested(mediaType, adopted.get()))
-        : WorkContext.super.resultFrom(file, mediaType);
+  public FileFolder.Scope blobs() {
+    return blobs;
   }
 
   /** Parses the payload. A large one is charged to the heap budget until the run ends. */
@@ -165,42 +155,28 @@ final class RunContext implements WorkContext, AutoCloseable {
   }
 
   /**
-   * Returns the result of the run, spooled to disk if it is large. This is the buffered output,
-   * unless the handler returned other content instead.
+   * Returns the result of the run, with its blobs in the peer's folder. This is the buffered
+   * output, unless the handler returned other content instead.
    */
-  Content result(Content returned) throws IOException, InterruptedException {
-    if (output != null && returned.size() == 0) {
-      return digested(output.mediaType, output.kept.finish());
+  Content result(Content returned) throws IOException {
+    if (output != null && returned.size() == 0 && returned.files().isEmpty()) {
+      return Content.of(output.mediaType, output.kept.finish());
     }
-    return returned.bytes().heapSize() > Bytes.MAX_PIECE
-        ? returned.from(spool.read(returned.bytes().stream(), returned.size()))
-        : returned;
+    return returned.hasBlobs() ? blobs.add(returned) : returned;
   }
 
-  private static Content digested(String mediaType, Bytes bytes)
-      throws IOException, InterruptedException {
-    if (!bytes.isLarge()) {
-      return Content.of(mediaType, bytes.array());
-    }
-    DIGESTS.acquire();
-    try {
-      return Content.of(mediaType, bytes, () -> {});
-    } finally {
-      DIGESTS.release();
-    }
-  }
-
-  /** Frees the memory of the payload, and the output if it is not finished. */
+  /** Frees the memory of the payload, the folder, and the output if it is not finished. */
   @Override
   public void close() {
     for (HeapBudget.Reserved next; (next = memory.poll()) != null; ) {
       next.close();
     }
+    Optional.ofNullable(folder).map(Path::toFile).ifPresent(FileSystemUtils::deleteRecursively);
     if (output != null) {
       output.kept.discard();
     }
   }
 
   /** The result that the handler writes. */
-  private record Output(String mediaType, Spool.Writer kept) {}
+  private record Output(String mediaType, BlobWriter kept) {}
 }

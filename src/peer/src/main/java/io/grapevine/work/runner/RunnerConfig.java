@@ -1,22 +1,29 @@
 package io.grapevine.work.runner;
 
-import io.grapevine.coordination.machine.Spool;
+import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 
 /**
  * Limits of the runner.
  *
- * @param spool takes large results
+ * @param folder takes the files of results
+ * @param self the peer whose worker this is
  * @param stopGrace how long an interrupted handler may take to return before its thread counts as
  *     stuck
  * @param progressInterval shortest time between two reports of progress of one run
  * @param sharedSlots the slots of the types that have no concurrency of their own
  */
 public record RunnerConfig(
-    Spool spool, Duration stopGrace, Duration progressInterval, int sharedSlots) {
+    FileFolder folder,
+    PeerId self,
+    Duration stopGrace,
+    Duration progressInterval,
+    int sharedSlots) {
 
   /** Returns the defaults: a grace period of 5 s, and 4 progress reports a second. */
-  public static RunnerConfig of(Spool spool, int sharedSlots) {
-    return new RunnerConfig(spool, Duration.ofSeconds(5), Duration.ofMillis(250), sharedSlots);
+  public static RunnerConfig of(FileFolder folder, PeerId self, int sharedSlots) {
+    return new RunnerConfig(
+        folder, self, Duration.ofSeconds(5), Duration.ofMillis(250), sharedSlots);
   }
 }

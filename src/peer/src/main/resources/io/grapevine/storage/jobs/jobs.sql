@@ -18,19 +18,19 @@ version <= 1
 -- name: insert_job
 -- It affects a row also when a commit is repeated, but not when the id belongs to another submission.
 INSERT INTO jobs (
-  id, owner, client, type, status, worker, batch, parent, submitted_at, content_size,
+  id, owner, client, type, status, worker, batch, parent, submitted_at, content_size, inline_size,
   waits_for, lane, due_at, timeout, expires_at, wake_at, concurrency_key, concurrency_limit, awaited, payload_from,
   version, history)
 SELECT * FROM ${rows
   id bytea, owner text, client text, type text, status text, worker text, batch bytea, parent bytea, submitted_at bigint, content_size bigint,
-  waits_for text, lane bigint, due_at bigint, timeout bigint, expires_at bigint, wake_at bigint, concurrency_key text,
+  inline_size bigint, waits_for text, lane bigint, due_at bigint, timeout bigint, expires_at bigint, wake_at bigint, concurrency_key text,
   concurrency_limit integer, awaited integer, payload_from bytea, version integer, history text}
 WHERE TRUE
 ON CONFLICT (id) DO UPDATE SET version = jobs.version WHERE jobs.submitted_at = excluded.submitted_at
 
 -- name: insert_submission
-INSERT INTO submissions (job, submission, payload_type, payload_digest, payload, payload_large)
-SELECT * FROM ${rows job bytea, submission text, payload_type text, payload_digest bytea, payload bytea, payload_large bytea}
+INSERT INTO submissions (job, submission, payload_type, payload_digest, payload, payload_whole_size)
+SELECT * FROM ${rows job bytea, submission text, payload_type text, payload_digest bytea, payload bytea, payload_whole_size bigint}
 WHERE TRUE ON CONFLICT DO NOTHING
 
 -- name: insert_key
@@ -83,17 +83,17 @@ FROM ${rows starts integer, status text, worker text, version integer, history t
 WHERE jobs.id ${equals given.id} AND jobs.owner = given.owner AND (given.starts = 0 OR cancellation IS NULL)
 
 -- name: finish_job
-UPDATE jobs SET outcome = given.status, finished_at = given.finished_at, payload_size = coalesce(payload_size, content_size),
+UPDATE jobs SET outcome = given.status, finished_at = given.finished_at, payload_size = coalesce(payload_size, inline_size, content_size),
   content_size = given.size + (SELECT coalesce(sum(length(piece)), 0) FROM job_logs WHERE job = jobs.id),
-  result_type = given.result_type, result_digest = given.result_digest, result = given.result, result_large = given.result_large,
+  result_type = given.result_type, result_digest = given.result_digest, result = given.result, result_whole_size = given.result_whole_size,
   status = given.status, worker = given.worker, version = given.version, history = given.history
 FROM ${rows
-  finished_at bigint, size bigint, result_type text, result_digest bytea, result bytea, result_large bytea,
+  finished_at bigint, size bigint, result_type text, result_digest bytea, result bytea, result_whole_size bigint,
   status text, worker text, version integer, history text, id bytea, owner text}
 WHERE jobs.id ${equals given.id} AND jobs.owner = given.owner
 
 -- name: await_children
-UPDATE jobs SET owner = NULL, waits_for = 'CHILDREN', result_type = ?, result_digest = ?, result = ?, result_large = ?,
+UPDATE jobs SET owner = NULL, waits_for = 'CHILDREN', result_type = ?, result_digest = ?, result = ?, result_whole_size = ?,
   status = ?, worker = ?, version = ?, history = ?
 WHERE id = ? AND owner = ?
 
@@ -123,7 +123,7 @@ UPDATE jobs SET owner = NULL, waits_for = ?, wake_at = coalesce(?, expires_at),
 WHERE id = ? AND owner = ?
 
 -- name: mark_damaged
-UPDATE jobs SET status = ?, outcome = 'FAILED', finished_at = ? WHERE id = ? AND owner = ?
+UPDATE jobs SET status = ?, outcome = 'FAILED', finished_at = ?, content_size = coalesce(inline_size, content_size) WHERE id = ? AND owner = ?
 
 -- name: append_log
 INSERT INTO job_logs (job, attempt, ends_at, piece) SELECT id, ?, ?, ? FROM jobs WHERE id = ? ON CONFLICT DO NOTHING
@@ -141,8 +141,7 @@ SELECT ends_at, piece FROM job_logs WHERE job = ? AND attempt = ? AND ends_at > 
 WITH next AS MATERIALIZED (
   SELECT id, due_at, expires_at, cancellation, version, history FROM jobs
   WHERE waits_for = 'WORKER' AND lane = ? AND (due_at, id) >= (?, ?) AND ${readable} ORDER BY due_at, id LIMIT ? ${skipLocked})
-SELECT payload_type, payload_digest, payload, payload_large,
-  (SELECT size FROM large_contents WHERE large_contents.id = payload_large) AS payload_large_size,
+SELECT payload_type, payload_digest, payload, payload_whole_size,
   id, due_at, expires_at, cancellation, version, submission || history AS history
 FROM next CROSS JOIN submissions WHERE job ${equals next.id} ORDER BY due_at, id
 
@@ -181,8 +180,7 @@ SELECT job FROM ${idTable} WHERE (SELECT finished_at IS NULL FROM jobs WHERE id 
 
 -- name: load_jobs
 -- What a requester needs to run a job.
-SELECT payload_type, payload_digest, payload, payload_large,
-  (SELECT size FROM large_contents WHERE large_contents.id = payload_large) AS payload_large_size,
+SELECT payload_type, payload_digest, payload, payload_whole_size,
   id, expires_at, cancellation, version, submission || history AS history
 FROM jobs CROSS JOIN submissions WHERE id ${anyOf} AND job ${equals jobs.id}
 
@@ -257,8 +255,8 @@ DELETE FROM job_predecessors WHERE coalesce(predecessor, job) ${anyOf} AND job $
 RETURNING predecessor, job, vital, (SELECT payload_from FROM jobs WHERE id = job) = predecessor AS needs_result
 
 -- name: resize_chained
-UPDATE jobs SET content_size = (
-  SELECT coalesce((SELECT size FROM large_contents WHERE large_contents.id = source.result_large), length(result))
+UPDATE jobs SET (content_size, inline_size) = (
+  SELECT coalesce(result_whole_size, length(result)), length(result)
   FROM jobs source WHERE source.id = jobs.payload_from)
 WHERE id ${anyOf} AND coalesce(waits_for, '') = 'PREDECESSOR'
 RETURNING id, content_size, version, coalesce((SELECT submission FROM submissions WHERE job = id), '') AS submission
@@ -267,14 +265,10 @@ RETURNING id, content_size, version, coalesce((SELECT submission FROM submission
 UPDATE jobs SET lane = given.lane FROM ${rows lane bigint, id bytea} WHERE jobs.id ${equals given.id}
 
 -- name: pass_result
--- The successors share a large result with its job, and keep it if that job is deleted.
 UPDATE submissions SET payload_type = given.media_type,
-  (payload_digest, payload, payload_large) = (SELECT result_digest, result, result_large FROM jobs WHERE id = given.source)
+  (payload_digest, payload, payload_whole_size) = (SELECT result_digest, result, result_whole_size FROM jobs WHERE id = given.source)
 FROM ${rows media_type text, source bytea, successor bytea} WHERE job ${equals given.successor}
-RETURNING job, payload_large
-
--- name: use_content
-INSERT INTO content_users (content, job) VALUES (?, ?) ON CONFLICT DO NOTHING
+RETURNING job, payload_whole_size
 
 -- name: free_successors
 -- Here and below, coalesce makes the planner find the jobs by their ids, and not among all that wait for the same reason.
@@ -338,14 +332,14 @@ SELECT client, type,
   CASE WHEN sums.waits_for = 'WORKER' THEN 'DUE' WHEN sums.waits_for = 'CHILDREN' THEN 'RUNNING' ELSE 'SCHEDULED' END AS state,
   sum(sums.job_count) AS job_count, sum(sums.bytes) AS bytes, min(sums.oldest) AS oldest
 FROM (
-  SELECT waits_for, lane, count(*) AS job_count, sum(content_size) AS bytes, min(coalesce(ready_at, due_at)) AS oldest
+  SELECT waits_for, lane, count(*) AS job_count, sum(coalesce(inline_size, content_size)) AS bytes, min(coalesce(ready_at, due_at)) AS oldest
   FROM jobs WHERE waits_for IS NOT NULL GROUP BY waits_for, lane) sums
 CROSS JOIN jobs
 WHERE id = (SELECT id FROM jobs member WHERE member.waits_for = sums.waits_for AND member.lane = sums.lane ORDER BY due_at LIMIT 1)
 GROUP BY 1, 2, 3
 UNION ALL
 SELECT client, type, CASE WHEN status IN ('QUEUED', 'SOLICITING') THEN 'DUE' ELSE 'RUNNING' END,
-  count(*), sum(content_size), min(coalesce(ready_at, due_at))
+  count(*), sum(coalesce(inline_size, content_size)), min(coalesce(ready_at, due_at))
 FROM jobs WHERE owner > '' AND outcome IS NULL GROUP BY 1, 2, 3
 
 -- name: count_dead
@@ -375,7 +369,7 @@ SELECT id, client, payload_size FROM jobs WHERE outcome = 'SUCCEEDED' AND payloa
   AND (content_size <= ? OR finished_at < ?) ORDER BY finished_at LIMIT ? ${skipLocked}
 
 -- name: drop_payloads
-UPDATE submissions SET payload_type = NULL, payload_large = NULL, payload = ? WHERE job ${anyOf}
+UPDATE submissions SET payload_type = NULL, payload_whole_size = NULL, payload = ? WHERE job ${anyOf}
 
 -- name: discount_payloads
 UPDATE jobs SET content_size = content_size - payload_size, payload_size = 0 WHERE id ${anyOf}

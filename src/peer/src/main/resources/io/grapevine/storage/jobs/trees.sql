@@ -54,6 +54,9 @@ SELECT * FROM ${rows parent bytea, place integer, job bytea}
 -- name: adopt_child
 UPDATE jobs SET parent = given.parent, counted = NULL FROM ${rows id bytea, parent bytea} WHERE jobs.id ${equals given.id}
 
+-- name: is_reusable
+SELECT job FROM fan_outs WHERE job = ? AND reusable = 1
+
 -- name: children_between
 SELECT job FROM children WHERE parent = ? AND place > ? AND place <= ? ORDER BY place
 
@@ -72,8 +75,7 @@ WHERE children.parent ${equals given.parent} AND children.place ${equals given.p
 
 -- name: select_ended
 -- Only a small result comes with its row, so that a page of them fits into memory.
-SELECT result_type, result_digest, CASE WHEN length(result) <= 4096 THEN result END AS result, result_large,
-  (SELECT size FROM large_contents WHERE large_contents.id = result_large) AS result_large_size,
+SELECT result_type, result_digest, CASE WHEN length(result) <= 4096 THEN result END AS result, result_whole_size,
   job, place, ended, outcome = 'SUCCEEDED' AS succeeded
 FROM children LEFT JOIN jobs ON id ${equals children.job} WHERE children.parent = ?
 

@@ -42,8 +42,9 @@ CREATE TABLE jobs (
   counted      INTEGER,           -- 1 once that parent has heard of its end
   submitted_at BIGINT   NOT NULL,
   finished_at  BIGINT,
-  content_size BIGINT   NOT NULL, -- bytes of payload and result
-  payload_size BIGINT,            -- the payload's part of that once the job is over, until retention drops the payload
+  content_size BIGINT   NOT NULL, -- bytes of the whole payload; once it is over, of what its rows have of payload and result
+  inline_size  BIGINT,            -- what its row has of a payload with blobs
+  payload_size BIGINT,            -- the payload's part of content_size once the job is over, until retention drops the payload
   retried_by   ${bytes},          -- the job that repeats this one
   payload_from ${bytes},          -- the job whose result becomes its payload
   cancellation TEXT,              -- why it has to end; no award is stored once this is set
@@ -67,8 +68,8 @@ CREATE TABLE jobs (
   history       TEXT    NOT NULL, -- a line for each event after the submission: a checksum and JSON
   result_type   TEXT,
   result_digest ${bytes},
-  result_large  ${bytes},         -- its id in large_contents
-  result        ${bytes}          -- empty if it is large
+  result_whole_size BIGINT,       -- see ContentColumns
+  result        ${bytes}
 ) ${wideRows};
 
 -- What the client has sent. It is kept apart from the state, so that a claim or an award does not write it again.
@@ -77,13 +78,13 @@ CREATE TABLE submissions (
   submission     TEXT     NOT NULL, -- the first line of the history, with the job's options
   payload_type   TEXT,              -- null once retention has dropped the payload
   payload_digest ${bytes} NOT NULL,
-  payload_large  ${bytes},          -- its id in large_contents
-  payload        ${bytes} NOT NULL  -- empty if it is large
+  payload_whole_size BIGINT,        -- see ContentColumns
+  payload        ${bytes} NOT NULL
 ) ${wideRows};
 
 -- Each index holds the jobs of one state only. A plain job is in the first two while it waits, in the third while it
 -- is claimed, and in the fourth when it is over.
-CREATE INDEX jobs_waiting ON jobs (waits_for, lane, due_at, id, content_size, ready_at) WHERE waits_for IS NOT NULL;
+CREATE INDEX jobs_waiting ON jobs (waits_for, lane, due_at, id, content_size, ready_at, inline_size) WHERE waits_for IS NOT NULL;
 CREATE INDEX jobs_by_time ON jobs (waits_for, wake_at) WHERE waits_for = 'TIME' OR waits_for = 'WORKER';
 CREATE INDEX jobs_claimed ON jobs (owner, id) WHERE outcome IS NULL AND owner IS NOT NULL;
 CREATE INDEX jobs_finished ON jobs (outcome, client, finished_at, content_size, parent, id, type) WHERE outcome IS NOT NULL;
@@ -230,12 +231,18 @@ CREATE TABLE job_readers (
   PRIMARY KEY (job, client)
 ) ${clustered};
 
--- The jobs that have named a large content. A row counts only while its job still does.
-CREATE TABLE content_users (
-  content ${bytes} NOT NULL,
-  job     ${bytes} NOT NULL,
-  PRIMARY KEY (content, job)
+-- The blobs that jobs and uploads keep in the store: see docs/develop/files.md.
+CREATE TABLE file_uses (
+  job        ${bytes} NOT NULL, -- for an upload, a hash of its client
+  digest     ${bytes} NOT NULL,
+  role       TEXT     NOT NULL, -- PAYLOAD, RESULT or UPLOAD
+  client     TEXT     NOT NULL,
+  size       BIGINT   NOT NULL,
+  media_type TEXT,              -- null for a body or a list, which no client reads by its digest
+  since      BIGINT   NOT NULL,
+  PRIMARY KEY (job, digest, role)
 ) ${clustered};
+CREATE INDEX file_uses_by_digest ON file_uses (digest, client);
 
 -- Idempotency keys. A key outlives its job until it is a day old, and then remembers how the job ended.
 CREATE TABLE job_keys (
@@ -277,21 +284,6 @@ CREATE TABLE callbacks (
 ) ${clustered};
 CREATE INDEX callbacks_pending ON callbacks (next_attempt_at, owner, client, receiver) WHERE next_attempt_at IS NOT NULL;
 
--- Large payloads and results are stored in parts, which are written before the row that names them.
-CREATE TABLE large_contents (
-  id         ${bytes} NOT NULL PRIMARY KEY,
-  size       BIGINT   NOT NULL,
-  kept_until BIGINT   NOT NULL -- milliseconds since 1970 by this database's clock; later only while a row names it
-) ${clustered};
-
-CREATE TABLE content_parts (
-  content  ${bytes} NOT NULL,
-  place    INTEGER  NOT NULL, -- counts from 0
-  checksum BIGINT   NOT NULL, -- CRC-32C of the content's digest and size, the place and the part
-  part     ${bytes} NOT NULL, -- 131 072 bytes, except for the last
-  PRIMARY KEY (content, place)
-);
-
 -- Workers ------------------------------------------------------------------------------------------------------------
 
 -- Results that a worker keeps until their requesters acknowledge them.
@@ -306,11 +298,10 @@ CREATE TABLE worker_results (
   payload_size BIGINT   NOT NULL,
   digest       ${bytes} NOT NULL,
   media_type   TEXT     NOT NULL,
-  content      ${bytes} NOT NULL, -- empty if it is large
-  large        ${bytes},          -- its id in large_contents
+  content      ${bytes} NOT NULL,
+  whole_size   BIGINT,            -- see ContentColumns. The blobs are in the worker's folder
   PRIMARY KEY (worker, requester, job, attempt, reservation)
 );
-CREATE INDEX worker_results_by_large ON worker_results (large) WHERE large IS NOT NULL;
 
 -- The ledger: the outcomes that the peers on this store have heard ---------------------------------------------------
 
@@ -372,6 +363,24 @@ CREATE TABLE peer_names (
 ) ${clustered};
 
 -- only: postgresql
+
+-- The copies of blobs, which the class PostgresBlobs explains. SQLite has its blobs in a folder.
+CREATE TABLE blobs (
+  id         ${bytes} NOT NULL PRIMARY KEY,
+  digest     ${bytes} NOT NULL,
+  size       BIGINT   NOT NULL,
+  complete   INTEGER  NOT NULL, -- 1 once it has all its parts
+  kept_until BIGINT   NOT NULL  -- even without a use, in milliseconds since 1970; -1 once its deletion has begun
+);
+CREATE INDEX blobs_by_digest ON blobs (digest, id);
+
+CREATE TABLE blob_parts (
+  copy_id  ${bytes} NOT NULL,
+  place    INTEGER  NOT NULL, -- counts from 0
+  checksum BIGINT   NOT NULL, -- CRC-32C of the blob's digest, the place and the part
+  part     ${bytes} NOT NULL, -- 131 072 bytes, except for the last
+  PRIMARY KEY (copy_id, place)
+);
 
 -- The jobs for people and their reports. No peer reads this view.
 CREATE VIEW job_overview AS

@@ -100,7 +100,7 @@ class DurabilityTest {
     Thread.ofVirtual().start(() -> answer.complete(bench.peer.submit(request)));
     await().atMost(LIMIT).until(store::hasWaitingAdmissions);
     // The loop answers this after all effects of the submission.
-    var _ = bench.peer.usesSpoolFor(CoordinationSamples.job(99));
+    var _ = bench.peer.usesFilesOf(CoordinationSamples.job(99));
     assertThat(answer).isNotDone();
     return answer;
   }

@@ -27,6 +27,7 @@ import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.testing.CoordinationSamples;
+import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -181,14 +182,16 @@ class PeerCoordinationRequesterTest {
   }
 
   @Test
-  void requesterUsesTheSpoolForAJobUntilItsOutcomeIsStored() throws InterruptedException {
+  void requesterUsesTheFilesOfAnAwardedJobUntilItsOutcomeIsStored() throws InterruptedException {
     Job job = bench.submit("hello");
-    assertThat(bench.peer.usesSpoolFor(job.id())).isTrue();
+    bench.bidFrom(JobSamples.peer(1));
+    bench.network.sent(SchedulerEffect.Dial.class);
+    assertThat(bench.peer.usesFilesOf(job.id())).isTrue();
 
     bench.peer.cancel(job.id(), "enough");
     bench.peer.await(job.id(), LIMIT);
 
-    assertThat(bench.peer.usesSpoolFor(job.id())).isFalse();
+    assertThat(bench.peer.usesFilesOf(job.id())).isFalse();
   }
 
   @Test

@@ -101,16 +101,16 @@ class PeerCoordinationWorkerTest {
   }
 
   @Test
-  void workerUsesTheSpoolForAJobUntilItsResultIsAcknowledged() throws InterruptedException {
+  void workerUsesTheFilesOfAJobUntilItsResultIsAcknowledged() throws InterruptedException {
     FakeRunner.Run run = startRun();
-    assertThat(bench.peer.usesSpoolFor(ATTEMPT.job())).isTrue();
+    assertThat(bench.peer.usesFilesOf(ATTEMPT.job())).isTrue();
     run.complete(content("done"));
     bench.network.sent(WorkerEffect.SendResult.class);
-    assertThat(bench.peer.usesSpoolFor(ATTEMPT.job())).isTrue();
+    assertThat(bench.peer.usesFilesOf(ATTEMPT.job())).isTrue();
 
     tell(new WorkerEvent.ResultAcknowledged(first));
 
-    await().atMost(Duration.ofSeconds(30)).until(() -> !bench.peer.usesSpoolFor(ATTEMPT.job()));
+    await().atMost(Duration.ofSeconds(30)).until(() -> !bench.peer.usesFilesOf(ATTEMPT.job()));
   }
 
   @Test
@@ -224,7 +224,7 @@ class PeerCoordinationWorkerTest {
       run.complete(content("done"));
       bench.network.sent(WorkerEffect.SendResult.class);
       tell(new WorkerEvent.ResultAcknowledged(first));
-      await().atMost(Duration.ofSeconds(30)).until(() -> !bench.peer.usesSpoolFor(ATTEMPT.job()));
+      await().atMost(Duration.ofSeconds(30)).until(() -> !bench.peer.usesFilesOf(ATTEMPT.job()));
 
       Job late = bench.submit("while the requester drains");
       bench.deliver(dial, content("done"));

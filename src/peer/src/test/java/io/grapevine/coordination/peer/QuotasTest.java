@@ -10,6 +10,7 @@ import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.StoredQueue.Size;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.machine.DiskRoom;
+import io.grapevine.testing.StubJobFiles;
 import io.grapevine.testing.StubStoredQueue;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -67,7 +68,12 @@ class QuotasTest {
         };
     Size limit = new Size(1 << 30, 1 << 30);
     DiskRoom disk = new DiskRoom(freeMebibytes << 20, 1 << 30);
-    return new Quotas(new StoreLimits(limit, limit, 100), queue, () -> disk, InstantSource.system())
+    return new Quotas(
+            new StoreLimits(limit, limit, 100),
+            queue,
+            new StubJobFiles() {},
+            () -> disk,
+            InstantSource.system())
         .refusal(List.of(JOB));
   }
 
@@ -83,6 +89,7 @@ class QuotasTest {
     return new Quotas(
             new StoreLimits(store, quota, 100),
             queue,
+            new StubJobFiles() {},
             () -> DiskRoom.UNKNOWN,
             InstantSource.system())
         .refusal(List.of(jobs));

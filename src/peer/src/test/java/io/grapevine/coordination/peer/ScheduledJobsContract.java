@@ -1142,7 +1142,7 @@ abstract class ScheduledJobsContract {
               bounds,
               setup -> setup.store(store).clock(clock.monotonic()).random(new SecureRandom()));
       peer = fixture.peer;
-      storageOf(store).startParentWatch(peer.childPolicy(), PeerSettings.spool());
+      storageOf(store).startParentWatch(peer.childPolicy());
       schedules = new Schedules(storageOf(store).schedules(), peer, clock);
     }
 

@@ -119,7 +119,7 @@ class CodecsTest {
     Randomised.runs(200)
         .check(
             random -> {
-              WorkMessage.Payload payload = new WorkMessage.Payload("text/plain", 7, null);
+              WorkMessage.Payload payload = new WorkMessage.Payload("text/plain", 7, 0, null);
               byte[] noise = Randomised.bytes(random, 1, 300);
               WorkFrame.Builder frame =
                   WireFields.parse(WorkFrame.parser(), encodeAlone(payload)).toBuilder();

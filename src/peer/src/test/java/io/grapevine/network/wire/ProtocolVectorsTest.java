@@ -13,12 +13,15 @@ import io.grapevine.job.AwardToken;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
+import io.grapevine.job.FileEntry;
+import io.grapevine.job.FileList;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.LogPiece;
 import io.grapevine.job.Outcome;
+import io.grapevine.job.PackedContent;
 import io.grapevine.job.Priority;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
@@ -26,6 +29,7 @@ import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.message.Announcement;
@@ -125,6 +129,7 @@ class ProtocolVectorsTest {
     children(requester, worker);
     announcement(worker);
     questions();
+    files();
     assertThat(
             Stream.of(Part.getDescriptor(), BidFrame.getDescriptor())
                 .flatMap(frame -> frame.getOneofs().getFirst().getFields().stream())
@@ -202,27 +207,25 @@ class ProtocolVectorsTest {
             0,
             "alice",
             false,
-            false,
-            0,
             0,
             Map.of());
     byte[] content = PAYLOAD.bytes().array();
     work("award", award, new byte[0]);
-    work("confirmation", new WorkMessage.Confirmation(false, 0), new byte[0]);
-    work("payload", new WorkMessage.Payload(PAYLOAD.mediaType(), PAYLOAD.size(), null), content);
+    work("confirmation", new WorkMessage.Confirmation(false), new byte[0]);
+    work("payload", new WorkMessage.Payload(PAYLOAD.mediaType(), PAYLOAD.size(), 0, null), content);
     stream("heartbeat", frame(NO_RECEIPTS), new byte[0]);
     work(
         "log",
         new WorkMessage.Log(new LogPiece(6, Bytes.wrap("hello\n".getBytes(UTF_8)))),
         new byte[0]);
     Receipt receipt = receipt(requester, worker);
-    var result = new WorkMessage.Result(PAYLOAD.mediaType(), PAYLOAD.size(), SLOT_TIME);
+    var result = new WorkMessage.Result(PAYLOAD.mediaType(), PAYLOAD.size(), 0, SLOT_TIME);
     stream("result", frame(receipt.envelope(), result), content);
     work("acknowledgement", new WorkMessage.Acknowledgement(), new byte[0]);
     vectors.put("receipt", HEX.formatHex(receipt.envelope().array()));
     stream(
         "confirmationAndResult",
-        frame(receipt.envelope(), new WorkMessage.Confirmation(false, 0), result),
+        frame(receipt.envelope(), new WorkMessage.Confirmation(false), result),
         content);
   }
 
@@ -233,7 +236,7 @@ class ProtocolVectorsTest {
             FailureCode.WORK_FAILED, "no paper", true, Duration.ofSeconds(30), "at print", null);
     work("decline", new WorkMessage.Decline(DeclineReason.NO_CAPACITY, "no free slot"), none);
     work("progress", new WorkMessage.Progressed(new Progress(50, "page 1 of 2")), none);
-    work("largeResult", new WorkMessage.LargeResult(SLOT_TIME), none);
+
     work("failure", new WorkMessage.WorkFailure(failure, true, SLOT_TIME), none);
     work(
         "mismatch",
@@ -245,10 +248,9 @@ class ProtocolVectorsTest {
 
   /** A result that lists one child and a last step. */
   private void children(KeyPair requester, KeyPair worker) throws IOException {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    ChildList.write(new Child(TYPE, PAYLOAD, JobOptions.builder().maxAttempts(5).build()), out);
-    ChildList.write(new Child(TYPE, PAYLOAD, JobOptions.DEFAULTS, true, "results"), out);
-    byte[] list = out.toByteArray();
+    Child child = new Child(TYPE, PAYLOAD, JobOptions.builder().maxAttempts(5).build());
+    Child last = new Child(TYPE, PAYLOAD, JobOptions.DEFAULTS, true, "results");
+    byte[] list = ChildList.of(List.of(child, last)).bytes().array();
     Receipt receipt =
         SignedReceipts.seal(
             worker,
@@ -256,8 +258,33 @@ class ProtocolVectorsTest {
             requester.peerId(),
             JobSamples.keyedDigest(DIGEST_KEY, Bytes.wrap(list)),
             new Usage(Duration.ofMillis(2), PAYLOAD.size(), list.length));
-    var result = new WorkMessage.Result(ListTypes.CHILDREN, list.length, SLOT_TIME);
+    var result = new WorkMessage.Result(ListTypes.CHILDREN, list.length, 0, SLOT_TIME);
     stream("resultWithChildren", frame(receipt.envelope(), result), list);
+  }
+
+  /** A payload with a file of 100 000 zeros, and a request for all but its first 1 000 bytes. */
+  private void files() throws IOException {
+    long ticket = 0x0102030405060709L;
+    Blob zeros = Blob.of(new byte[100_000]);
+    Content payload =
+        Content.of(
+            Content.JSON,
+            Blob.of("{\"video\":null}".getBytes(UTF_8)),
+            FileList.of(List.of(new FileEntry("/video", "a.mkv", "video/x-matroska", zeros))));
+    vectors
+        .putObject("valueWithFile")
+        .put("body", payload.bytes().text())
+        .put("list", payload.files().text().bytes().text())
+        .put("size", payload.size())
+        .put("fingerprint", payload.fingerprint().hex());
+    byte[] manifest = PackedContent.pack(payload, 65_536);
+    work(
+        "payloadWithFile",
+        new WorkMessage.Payload(Content.JSON, manifest.length, ticket, null),
+        manifest);
+    var wanted =
+        WantedBlob.newBuilder().setDigest(WireFields.digest(zeros.digest())).setOffset(1_000);
+    message("fileRequest", FileRequest.newBuilder().setTicket(ticket).addBlobs(wanted));
   }
 
   private void announcement(KeyPair worker) throws MalformedException {

@@ -175,26 +175,32 @@ public final class RandomValues {
   }
 
   WorkMessage workMessage() {
-    return switch (random.nextInt(12)) {
+    return switch (random.nextInt(11)) {
       case 0 -> award();
-      case 1 -> new WorkMessage.Confirmation(random.nextBoolean(), random.nextLong(1L << 33));
+      case 1 -> new WorkMessage.Confirmation(random.nextBoolean());
       case 2 -> new WorkMessage.Decline(constant(DeclineReason.class), text(200));
       case 3 ->
           new WorkMessage.Payload(
-              "text/plain", random.nextLong(Long.MAX_VALUE), random.nextBoolean() ? trace() : null);
+              "text/plain",
+              random.nextLong(Long.MAX_VALUE),
+              random.nextLong(),
+              random.nextBoolean() ? trace() : null);
       case 4 -> new WorkMessage.Progressed(new Progress(random.nextInt(101), text(200)));
       case 5 ->
           new WorkMessage.Result(
-              "application/json", random.nextLong(Long.MAX_VALUE), zeroOr(duration()));
+              "application/json",
+              random.nextLong(Long.MAX_VALUE),
+              random.nextLong(),
+              zeroOr(duration()));
       case 6 -> new WorkMessage.WorkFailure(failure(), random.nextBoolean(), zeroOr(duration()));
       case 7 -> new WorkMessage.Acknowledgement();
-      case 8 -> new WorkMessage.LargeResult(zeroOr(duration()));
+      case 8 -> new WorkMessage.Reset();
       case 9 ->
           new WorkMessage.Log(
               new LogPiece(
                   random.nextLong(Digest.SIZE_BYTES, Long.MAX_VALUE),
                   Bytes.wrap(digest().toBytes())));
-      case 10 -> new WorkMessage.Reset();
+
       default -> new WorkMessage.Cancel(text(200));
     };
   }
@@ -278,9 +284,7 @@ public final class RandomValues {
         random.nextInt(Offer.MAX_JOBS + 1),
         random.nextBoolean() ? null : ascii(1, 128),
         random.nextBoolean(),
-        random.nextBoolean(),
         0,
-        random.nextLong(1L << 33),
         Map.of("tenant", "t" + random.nextInt(9)));
   }
 

@@ -51,7 +51,8 @@ class BrokenConnectionTest {
             4,
             patience,
             32_768,
-            128L << 20);
+            128L << 20,
+            null);
     database = Database.open(config, unreliable::around);
     store = JobStores.open(database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system());
   }

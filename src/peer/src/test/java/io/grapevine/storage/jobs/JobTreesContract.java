@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.grapevine.coordination.ChildPolicy;
 import io.grapevine.coordination.CoordinationConfig;
@@ -15,12 +16,13 @@ import io.grapevine.coordination.Retries;
 import io.grapevine.coordination.StoreLimits;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
-import io.grapevine.coordination.machine.Spool;
+import io.grapevine.coordination.machine.DiskFullException;
 import io.grapevine.job.Client;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
+import io.grapevine.job.FileEntry;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
@@ -189,8 +191,14 @@ abstract class JobTreesContract {
                 + LAST);
 
     assertThat(ended(parent).failure()).isNull();
-    assertThat(text(store.result(parent).orElseThrow()).replace(file, "file"))
-        .contains("[null]", "image/png\r\n\r\nfile\r\n");
+    Content result = store.result(parent).orElseThrow();
+    assertThat(text(result)).isEqualTo("[null]");
+    assertThat(result.files())
+        .extracting(
+            FileEntry::place,
+            FileEntry::mediaType,
+            it -> new String(it.blob().bytes().array(), UTF_8))
+        .containsExactly(tuple("/0", "image/png", file));
   }
 
   @Test
@@ -532,9 +540,9 @@ abstract class JobTreesContract {
         before(
             "entry",
             () -> {
-              throw new UncheckedIOException(new Spool.FullException(1, null));
+              throw new UncheckedIOException(new DiskFullException(1, null));
             });
-    storageOf(store).startParentWatch(full, PeerSettings.spool());
+    storageOf(store).startParentWatch(full);
     await(() -> store.trees().obstacle(retry).orElse("").contains("no room"));
 
     peer.coordination.cancelAll(List.of(job(retry).spec()), "enough");
@@ -626,7 +634,7 @@ abstract class JobTreesContract {
 
   /** Until this is called, a parent takes a turn only when the test says so. */
   void tend() {
-    storageOf(store).startParentWatch(policy(), PeerSettings.spool());
+    storageOf(store).startParentWatch(policy());
   }
 
   private ChildPolicy policy() {
@@ -674,9 +682,9 @@ abstract class JobTreesContract {
               tables(),
               (SqlJobTrees) store.trees(),
               policy,
-              PeerSettings.spool(),
               InstantSource.system()),
-          parent);
+          parent,
+          false);
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);
     }
@@ -766,14 +774,8 @@ abstract class JobTreesContract {
   }
 
   private static JobRequest request(WorkType type, String text, JobOptions.Builder options) {
-    try {
-      Spool.Writer payload = PeerSettings.spool().open().writer();
-      payload.write(text.replace('\'', '"').getBytes(UTF_8));
-      return new JobRequest(
-          type, Content.of("text/plain", payload.finish(), () -> {}), options.build(), "ada", null);
-    } catch (IOException failure) {
-      throw new UncheckedIOException(failure);
-    }
+    Content payload = Content.of("text/plain", text.replace('\'', '"').getBytes(UTF_8));
+    return new JobRequest(type, payload, options.build(), "ada", null);
   }
 
   private JobId submit(JobRequest request) {
@@ -880,6 +882,9 @@ abstract class JobTreesContract {
     public WorkResult run(WorkContext job) throws InterruptedException {
       try {
         recordRun(text(job.payload()));
+        if (job.payload().isComposite()) {
+          return new WorkResult(job.payload());
+        }
         job.payload().bytes().stream()
             .transferTo(
                 job.output(type.equals(SPLIT) ? ListTypes.CHILDREN : job.payload().mediaType()));

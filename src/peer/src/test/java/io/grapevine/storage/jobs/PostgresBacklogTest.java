@@ -40,8 +40,8 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 /**
  * Fills PostgreSQL with a backlog in each awkward shape, and checks by EXPLAIN ANALYZE that no
- * statement of {@code jobs.sql} or {@code trees.sql} reads more than its portion. The nightly run
- * sets {@code -Dbacklog.jobs=200000}.
+ * statement of the store reads more than its portion. The nightly run sets {@code
+ * -Dbacklog.jobs=200000}.
  */
 @Tag("slow")
 class PostgresBacklogTest {
@@ -57,6 +57,17 @@ class PostgresBacklogTest {
 
   /** A count reads an index, and looks up one job of each lane. */
   private static final int PAGES_PER_COUNTED_JOB = 12;
+
+  /** A sweep looks up the job of each file, its ancestors, and what may hold it. */
+  private static final int PAGES_PER_SWEPT_FILE = 30;
+
+  /** Half of the jobs share one file, and each of the others has its own. */
+  private static final String FILES =
+      """
+      INSERT INTO file_uses SELECT id, CASE WHEN due_at % 2 = 0 THEN id(7) ELSE id END, 'RESULT', client, 1, '', 1 FROM jobs;
+      INSERT INTO blobs SELECT DISTINCT digest, digest, 1, 1, 0 FROM file_uses;
+      INSERT INTO blob_parts SELECT id, 0, 0, '' FROM blobs
+      """;
 
   private static final String TREE =
       """
@@ -114,6 +125,8 @@ class PostgresBacklogTest {
     UNCOUNTED_CHILDREN("parent=id(0), waits_for=NULL, outcome='SUCCEEDED', finished_at=n", TREE),
     COUNTED_CHILDREN(
         "parent=id(0), waits_for=NULL, outcome='SUCCEEDED', finished_at=n, counted=1", TREE),
+    MANY_FILES(
+        "parent=id(0), waits_for=NULL, outcome='SUCCEEDED', finished_at=n, counted=1", FILES),
     MANY_PARENTS(
         "waits_for='CHILDREN', status='RUNNING'",
         "INSERT INTO fan_outs SELECT id, id, 1, 'me', 0, wake_at FROM jobs"),
@@ -154,7 +167,8 @@ class PostgresBacklogTest {
 
   @BeforeEach
   void readStatements() throws IOException {
-    for (String file : List.of("jobs.sql", "trees.sql")) {
+    for (String file :
+        List.of("jobs.sql", "trees.sql", "files.sql", "/io/grapevine/storage/sql/blobs.sql")) {
       Statements all = new Statements(JobTables.class, file, Dialect.POSTGRESQL);
       QueryPlansTest.names(file).forEach(name -> statements.put(name, all.get(name)));
     }
@@ -175,7 +189,8 @@ class PostgresBacklogTest {
         var connection = new SingleConnectionDataSource(url, true)) {
       sql.setDataSource(connection);
       sql.execute(SETUP);
-      List<Call> bounded = calls().stream().filter(call -> !call.kind().equals("count")).toList();
+      List<Call> bounded =
+          calls().stream().filter(call -> !call.kind().matches("count|sweep")).toList();
       calls().forEach(this::prepare);
       bounded.forEach(this::settlePlan);
       fill(shape);
@@ -185,7 +200,7 @@ class PostgresBacklogTest {
       calls().forEach(call -> measure(call, shape + " without statistics"));
       sql.execute(
           "VACUUM ANALYZE jobs, submissions, job_keys, unique_jobs, job_predecessors, job_links,"
-              + " job_arrivals, queues, fan_outs, children");
+              + " job_arrivals, queues, fan_outs, children, file_uses, blobs, blob_parts");
       calls().forEach(call -> measure(call, shape + " with statistics"));
 
       runJobOfAnotherClient(database);
@@ -291,6 +306,9 @@ class PostgresBacklogTest {
   private static boolean isBounded(Call call, long rows, long pages) {
     if (call.kind().equals("count")) {
       return pages <= (long) PAGES_PER_COUNTED_JOB * JOBS;
+    }
+    if (call.kind().equals("sweep")) {
+      return pages <= (long) PAGES_PER_SWEPT_FILE * JOBS;
     }
     long ids = call.arguments().contains("ids(") ? 200 : 0;
     return rows <= MAX_ROWS && pages <= PAGES_PER_STATEMENT + PAGES_PER_ROW * Math.max(rows, ids);

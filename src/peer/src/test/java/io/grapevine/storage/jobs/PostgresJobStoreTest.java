@@ -32,6 +32,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
@@ -173,5 +175,17 @@ class PostgresJobStoreTest extends SqlJobStoreContract {
     assertThat(store.unfinished().getFirst().getLast().toString())
         .contains("FAILED", "has rejected the data");
     assertThat(reopened().unfinished()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "UPDATE blob_parts SET part = substr(part, 2) WHERE place = ?",
+        "DELETE FROM blob_parts WHERE place = ?",
+        "UPDATE blobs SET size = size - ?",
+        "DELETE FROM blobs WHERE size > ?"
+      })
+  void rangeOfAChangedLargeResultIsNotRead(String damage) {
+    assertRangeIsNotReadAfter(_ -> change(damage, 3));
   }
 }

@@ -45,7 +45,7 @@ class PostgresLateCommitTest {
   void jobWhoseCommitOutlivedItsConnectionIsFound() throws Exception {
     String url = TestPostgres.freshUrl();
     DatabaseConfig config =
-        new DatabaseConfig(url, null, null, null, 4, Duration.ZERO, 32_768, 128L << 20);
+        new DatabaseConfig(url, null, null, null, 4, Duration.ZERO, 32_768, 128L << 20, null);
     try (Database database = Database.open(config, this::cut);
         SqlJobStore store =
             JobStores.open(database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system())) {

@@ -138,9 +138,7 @@ class PostgresLockedRowsTest {
   void arrivalThatSharesItsCommitWithAPassIsLeftForTheNextOne() {
     finish(submitted(1), 1);
     var entry = submitted(2, "ada", options -> options.afterAny(List.of(job(1))));
-    var row =
-        new JobTables.NewJob(
-            Job.submitted(entry), HistoryText.line(0, entry), entry.spec().payload(), null, false);
+    var row = new JobTables.NewJob(Job.submitted(entry), HistoryText.line(0, entry), null, false);
 
     database
         .writer()

@@ -37,7 +37,8 @@ class PostgresOutageTest {
             4,
             Duration.ofMillis(200),
             32_768,
-            128L << 20);
+            128L << 20,
+            null);
     JobStoreConfig bounds = JobStores.config(Duration.ofDays(9_999), 1_000, 1 << 20, LEASE);
     try (Database database = Database.open(config);
         SqlJobStore store =

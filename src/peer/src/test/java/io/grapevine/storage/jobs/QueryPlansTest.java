@@ -112,6 +112,22 @@ class QueryPlansTest {
     }
   }
 
+  @Test
+  void statementOnFilesScansTheirUsesOnlyIfItIsPeriodicAndThenOnce() throws IOException {
+    try (Database database = Database.open(DatabaseConfig.of(Database.MEMORY))) {
+      SqlJobFiles files = new SqlJobFiles(database, InstantSource.system());
+      for (String name : names("files.sql")) {
+        assertThat(plan(database, files.sql(name)))
+            .as(name)
+            .noneMatch(
+                Pattern.compile("^SCAN (jobs|top|child|callbacks|fan_outs)|AUTOMATIC")
+                    .asPredicate())
+            .filteredOn(Pattern.compile("^SCAN (file_uses|used)").asPredicate())
+            .hasSize(name.matches("any_use|spent_uses|accounts|next_to_evict") ? 1 : 0);
+      }
+    }
+  }
+
   /** The names in a file of statements, except those of parts of statements. */
   static List<String> names(String resource) throws IOException {
     try (InputStream file = requireNonNull(JobTables.class.getResourceAsStream(resource))) {
@@ -122,7 +138,7 @@ class QueryPlansTest {
           .filter(
               name ->
                   !name.matches(
-                      "readable|not_needed_by_retry|is_mine|uncounted_parents|select_ended"))
+                      "readable|not_needed_by_retry|is_mine|uncounted_parents|select_ended|uses|files|in_an_hour|usable|lock_present|unused"))
           .toList();
     }
   }

@@ -35,7 +35,6 @@ import io.grapevine.scheduler.queue.Lanes;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.testing.JobSamples;
-import io.grapevine.testing.PeerSettings;
 import io.grapevine.work.runner.HandlerCatalog;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -190,9 +189,9 @@ class ReleasedStoreTest {
             backend.tables,
             backend.trees,
             new NumberedChildren(),
-            PeerSettings.spool(),
             backend.clock),
-        PARENT);
+        PARENT,
+        false);
   }
 
   /** Stores a job whose worker has returned two children, of which the first has succeeded. */

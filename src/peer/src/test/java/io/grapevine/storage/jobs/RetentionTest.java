@@ -19,6 +19,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
 import io.grapevine.ledger.WorkRole;
 import io.grapevine.storage.sql.Database;
@@ -301,7 +302,7 @@ abstract class RetentionTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {10_000, 300_000})
+  @ValueSource(ints = {10_000, Bytes.MAX_PIECE})
   void retentionBySizeDropsTheOldestLargePayloadsOfSuccessesBeforeAnyResult(int size) {
     for (int number = 1; number <= 4; number++) {
       Content payload = Content.of("text/plain", new byte[number == 1 ? 10 : size]);
@@ -323,7 +324,6 @@ abstract class RetentionTest {
     store.backend.cache.remove(job(3));
     assertThat(store.find(job(3))).isPresent();
     assertThat(store.result(job(3))).contains(JobSamples.content("done"));
-    assertThat(count("large_contents")).isEqualTo(size == 300_000 ? 2 : 0);
   }
 
   @Test

@@ -18,6 +18,7 @@ import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.ScheduleStore;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.machine.Sweeps;
 import io.grapevine.coordination.store.JobStoreContract;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
@@ -41,10 +42,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a store promises whose jobs outlive the process. */
 abstract class SqlJobStoreContract extends JobStoreContract {
@@ -74,8 +74,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
   void largePayloadIsReadInPartsAfterARestart() {
     Content payload = large(1);
     SqlJobStore first = reopened();
-    var admitted = first.admit(withPayload(payload), null, null);
-    // The entry must wait for the parts of the payload.
+    var admitted = first.admit(withPayload(first.keep(job(1), payload)), null, null);
     first.append(StoredJobs.success(1, payload).getFirst(), null).join();
     admitted.join();
 
@@ -101,7 +100,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
   void largeResultAndLogAreDeletedWithTheirJobAndNotBefore() {
     Content result = large(2);
     SqlJobStore first = reopened();
-    Content unnamed = first.keep(large(3));
+
     first.admit(submitted(1), null, null).join();
     AttemptId attempt = new AttemptId(job(1), 1);
     first.logs().append(attempt, new LogPiece(4, content("line").bytes()));
@@ -110,7 +109,10 @@ abstract class SqlJobStoreContract extends JobStoreContract {
     }
     Database open = database.orElseThrow();
 
-    open.contents().deleteUnused(() -> true);
+    Sweeps.unpinJobs(open.folder());
+    Content unnamed = first.keep(job(3), large(3));
+    open.blobs().deleteUnused(() -> true);
+
     Content stored = first.result(job(1)).orElseThrow();
     assertThat(stored.bytes().array()).isEqualTo(result.bytes().array());
 
@@ -118,8 +120,8 @@ abstract class SqlJobStoreContract extends JobStoreContract {
 
     assertThat(first.delete(List.of(job(1)))).containsExactly(job(1));
     assertThat(first.logs().read(attempt, 0)).isEmpty();
-    open.contents().deleteUnused(() -> true);
-    assertThatThrownBy(() -> stored.bytes().array()).hasMessageContaining("deleted");
+    open.blobs().deleteUnused(() -> true);
+    assertThatThrownBy(() -> stored.bytes().array()).hasMessageContaining("missing");
     assertThat(unnamed.bytes().array()).as("waits for its job").isEqualTo(large(3).bytes().array());
   }
 
@@ -143,7 +145,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
     }
   }
 
-  private static Content large(int seed) {
+  static Content large(int seed) {
     byte[] bytes = new byte[9 * Bytes.MAX_PIECE + 7];
     new Random(seed).nextBytes(bytes);
     return Content.of("application/octet-stream", bytes);
@@ -421,17 +423,10 @@ abstract class SqlJobStoreContract extends JobStoreContract {
     assertThatThrownBy(read::array).hasCauseInstanceOf(DamagedDataException.class);
   }
 
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "UPDATE content_parts SET part = substr(part, 2) WHERE place = ?",
-        "DELETE FROM content_parts WHERE place = ?",
-        "UPDATE large_contents SET size = size - ?",
-        "DELETE FROM large_contents WHERE size > ?"
-      })
-  void rangeOfAChangedLargeResultIsNotRead(String damage) {
+  /** Stores a large result, and reads from its fourth piece after the damage. */
+  void assertRangeIsNotReadAfter(ThrowingConsumer<Database> damage) {
     finishWith(large(1));
-    change(damage, 3);
+    damage.accept(database.orElseThrow());
 
     Bytes read = reopened().result(job(1)).orElseThrow().bytes();
     long from = Math.min(3L * Bytes.MAX_PIECE + 5, read.size() - 1);
@@ -474,7 +469,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
         "UPDATE jobs SET history = ? WHERE id = ?", String.join("", lines), Columns.id(job(job)));
   }
 
-  private void change(String sql, Object... values) {
+  void change(String sql, Object... values) {
     database.orElseThrow().writer().submit(rows -> rows.add(sql, values)).join();
   }
 }

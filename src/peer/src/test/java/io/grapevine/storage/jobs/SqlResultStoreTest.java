@@ -69,7 +69,8 @@ class SqlResultStoreTest {
     Assignment assignment =
         new Assignment(peer(7), new AttemptId(job(number), number), new ReservationId(-number));
     Usage usage = new Usage(Duration.ofMillis(5), 10, result.size());
-    StoredResult about = new StoredResult(assignment, result.digest(), result.size(), usage, T0);
+    StoredResult about =
+        new StoredResult(assignment, result.fingerprint(), result.inlineSize(), usage, T0);
     results.store(about, result).join();
     return about;
   }

@@ -15,6 +15,7 @@ import static org.awaitility.Awaitility.await;
 import io.grapevine.coordination.CallbackStore;
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.machine.Sweeps;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
@@ -24,6 +25,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.LogPiece;
+import io.grapevine.job.PackedContent;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.ledger.WorkRole;
 import io.grapevine.scheduler.SchedulerEffect.Claim;
@@ -270,7 +272,10 @@ abstract class StoredQueueContract {
     owner.await(LanesSeen.class, it -> !it.lanes().isEmpty());
     delete(1);
 
-    await().atMost(Duration.ofSeconds(90)).until(() -> store.queue().size("ada").bytes() == size);
+    long inRow = result.hasBlobs() ? PackedContent.pack(result).length : size;
+    await().atMost(Duration.ofSeconds(90)).until(() -> store.queue().size("ada").bytes() == inRow);
+    storageOf(store).fileRetention.apply();
+    assertThat(store.files().heldBytes("ada")).isEqualTo(result.hasBlobs() ? size : 0);
     store.claim(StoredJobs.claimWithoutAwards(Lanes.of(chained.spec().withPayload(result)), 1));
     Content payload =
         Job.of(owner.await(Claimed.class, _ -> true).jobs().getFirst().history()).spec().payload();
@@ -278,7 +283,8 @@ abstract class StoredQueueContract {
     assertThat(payload.bytes().array()).isEqualTo(result.bytes().array());
     store.append(refused(2), null).join();
     delete(2);
-    assertThat(count("jobs") + count("large_contents")).isZero();
+    assertThat(count("jobs") + count("file_uses")).isZero();
+    assertThat(database.blobs().contains(result.digest(), size)).isFalse();
   }
 
   @Test
@@ -558,7 +564,8 @@ abstract class StoredQueueContract {
   private void delete(int number) {
     JobTables tables = new JobTables(SELF, database, InstantSource.system());
     database.writer().submit(rows -> tables.delete(rows, List.of(job(number)))).join();
-    database.contents().deleteUnused(() -> true);
+    Sweeps.unpinJobs(database.folder());
+    database.blobs().deleteUnused(() -> true);
   }
 
   private int count(String table) {

@@ -319,7 +319,7 @@ abstract class DatabaseContract {
   @Test
   void fullQueueRefusesWritesAndNewWorkFirst() {
     DatabaseConfig narrow =
-        new DatabaseConfig(url(), null, null, null, 1, Duration.ofSeconds(3), 4, 1 << 20);
+        new DatabaseConfig(url(), null, null, null, 1, Duration.ofSeconds(3), 4, 1 << 20, null);
     try (Database small = Database.open(narrow)) {
       CountDownLatch gathered = new CountDownLatch(1);
       CompletableFuture<Void> first = holdUp(small, gathered);

@@ -18,6 +18,7 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
+import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Runners;
 import io.grapevine.work.Runs;
@@ -83,7 +84,8 @@ class HandlerRunnerTest {
         Runners.of(
             new HandlerCatalog(List.of(handler)),
             Map.of(TestHandler.TYPE, 2),
-            new RunnerConfig(PeerSettings.spool(), grace, progressInterval, 2));
+            new RunnerConfig(
+                PeerSettings.folder(), JobSamples.peer(0), grace, progressInterval, 2));
     made.set(runner);
     return runner;
   }
@@ -508,7 +510,7 @@ class HandlerRunnerTest {
                     new TestHandler(sharing, "{}", "{}", 1, _ -> ofSize(1)),
                     new TestHandler(apart, "{}", "{}", 1, _ -> ofSize(1)))),
             Map.of(TestHandler.TYPE, concurrency, sharing, 0, apart, 1),
-            new RunnerConfig(PeerSettings.spool(), GRACE, LONG, 2));
+            new RunnerConfig(PeerSettings.folder(), JobSamples.peer(0), GRACE, LONG, 2));
     made.set(runner);
     Predicate<WorkType> isBlocked = type -> runner.readiness(type, Requirements.NONE).isFault();
     for (int number : List.of(1, 2)) {
@@ -644,7 +646,7 @@ class HandlerRunnerTest {
         new HandlerRunner(
             new HandlerCatalog(List.of(TestHandler.of(_ -> WorkResult.json(1)))),
             Map.of(TestHandler.TYPE, 2),
-            RunnerConfig.of(PeerSettings.spool(), 2),
+            RunnerConfig.of(PeerSettings.folder(), JobSamples.peer(0), 2),
             new Availability(
                 new MachinePause(null, Clock.systemUTC()),
                 later,

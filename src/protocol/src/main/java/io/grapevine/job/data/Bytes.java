@@ -31,6 +31,7 @@ public final class Bytes {
   private final byte[] content;
   private final @Nullable Source source;
   private final long size;
+  private volatile boolean isDamaged;
 
   /** The port to storage outside the heap. Implementations must be thread-safe. */
   @FunctionalInterface
@@ -41,11 +42,6 @@ public final class Bytes {
      * @throws DamagedDataException instead of returning bytes that were not written
      */
     byte[] read(long position) throws IOException;
-
-    /** Whether corruption has been detected, after which every read fails. Never blocks. */
-    default boolean isDamaged() {
-      return false;
-    }
   }
 
   private Bytes(byte[] content, @Nullable Source source, long size) {
@@ -73,6 +69,18 @@ public final class Bytes {
         size);
   }
 
+  /** Stands for stored bytes that are known to be damaged. Reading them fails with this message. */
+  public static Bytes damaged(String message) {
+    Bytes bytes =
+        of(
+            _ -> {
+              throw new DamagedDataException(message);
+            },
+            1);
+    bytes.isDamaged = true;
+    return bytes;
+  }
+
   /** Number of bytes. */
   public long size() {
     return size;
@@ -88,9 +96,9 @@ public final class Bytes {
     return source;
   }
 
-  /** Whether their store has found these bytes damaged. Large ones are checked as they are read. */
+  /** Whether a read has found these bytes damaged. Large ones are checked as they are read. */
   public boolean isDamaged() {
-    return source != null && source.isDamaged();
+    return isDamaged;
   }
 
   /** Whether these are more than {@link #MAX_PIECE} bytes. */
@@ -140,23 +148,28 @@ public final class Bytes {
     }
   }
 
-  private byte[] pieceAt(long position) throws IOException {
-    byte[] piece =
-        source == null ? slice(position, position + MAX_PIECE).content : source.read(position);
-    return piece.length > size - position ? Arrays.copyOf(piece, (int) (size - position)) : piece;
+  /** Reads 1 to {@link #MAX_PIECE} bytes from a position before the end. */
+  public byte[] pieceAt(long position) throws IOException {
+    try {
+      byte[] piece =
+          source == null ? slice(position, position + MAX_PIECE).content : source.read(position);
+      return piece.length > size - position ? Arrays.copyOf(piece, (int) (size - position)) : piece;
+    } catch (DamagedDataException damage) {
+      isDamaged = true;
+      throw damage;
+    }
   }
 
   /** The bytes from one position up to another, which may be past the end. */
   public Bytes slice(long from, long to) {
     long end = Math.min(to, size);
     Objects.checkFromToIndex(from, end, size);
-    Source whole = source;
     if (end - from == size) {
       return this;
     }
-    return whole == null
+    return source == null
         ? wrap(Arrays.copyOfRange(content, (int) from, (int) end))
-        : of(position -> whole.read(from + position), end - from);
+        : of(position -> pieceAt(from + position), end - from);
   }
 
   /** Concatenates these bytes with {@code next}. A large result is a view, not a copy. */

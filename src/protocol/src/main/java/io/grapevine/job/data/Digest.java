@@ -2,9 +2,12 @@ package io.grapevine.job.data;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
 
 /**
  * A SHA-256 digest (FIPS 180-4), with or without a key.
@@ -66,6 +69,27 @@ public record Digest(String hex) {
       digits[2 * i + 1] = DIGITS[digest[i] & 0xf];
     }
     return new Digest(new String(digits, ISO_8859_1));
+  }
+
+  /**
+   * The HMAC-SHA256 (RFC 2104) of a content. Without the key, a guess of the content cannot be
+   * checked.
+   *
+   * @param key at least one byte
+   */
+  public static Digest hmac(byte[] key, byte[] content) {
+    try {
+      Mac mac = Mac.getInstance("HmacSHA256");
+      mac.init(new SecretKeySpec(key, mac.getAlgorithm()));
+      return ofDigest(mac.doFinal(content));
+    } catch (GeneralSecurityException missing) {
+      throw new IllegalStateException("every Java platform has HmacSHA256", missing);
+    }
+  }
+
+  /** The {@link #hmac} of this digest's 32 bytes. */
+  public Digest keyed(Bytes key) {
+    return hmac(key.array(), toBytes());
   }
 
   /** The 32 bytes. */

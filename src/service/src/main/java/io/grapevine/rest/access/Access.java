@@ -5,9 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.coordination.machine.UnsafeFileException;
-import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
-import io.grapevine.job.data.KeyedDigest;
 import io.grapevine.libp2p.identity.SecretFile;
 import jakarta.servlet.ServletRequest;
 import jakarta.servlet.http.HttpServletRequest;
@@ -125,10 +123,11 @@ public final class Access {
   public String callbackSecret(String client) {
     AccessProperties.Key own = configured.get(client);
     String key = own != null ? String.valueOf(own.key()) : rootKey();
-    KeyedDigest secret = new KeyedDigest(Bytes.wrap(Digest.of(key.getBytes(UTF_8)).toBytes()));
-    secret.add(
-        Bytes.wrap(("grapevine-callback " + (isOpen() ? EVERYONE : client)).getBytes(UTF_8)));
-    return "whsec_" + Base64.getEncoder().encodeToString(secret.finish().toBytes());
+    Digest secret =
+        Digest.hmac(
+            Digest.of(key.getBytes(UTF_8)).toBytes(),
+            ("grapevine-callback " + (isOpen() ? EVERYONE : client)).getBytes(UTF_8));
+    return "whsec_" + Base64.getEncoder().encodeToString(secret.toBytes());
   }
 
   /**

@@ -4,9 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.job.JobId;
-import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
-import io.grapevine.job.data.KeyedDigest;
 import io.grapevine.libp2p.peer.PeerId;
 import jakarta.servlet.http.HttpServletRequest;
 import java.security.MessageDigest;
@@ -81,8 +79,6 @@ public record KeyProofs(PeerId requester, PeerId forwarder, JobId job) {
 
   private String proof(Digest key, String client) {
     String statement = "grapevine-proof %s %s %s %s".formatted(requester, forwarder, job, client);
-    KeyedDigest proof = new KeyedDigest(Bytes.wrap(key.toBytes()));
-    proof.add(Bytes.wrap(statement.getBytes(UTF_8)));
-    return proof.finish().hex();
+    return Digest.hmac(key.toBytes(), statement.getBytes(UTF_8)).hex();
   }
 }

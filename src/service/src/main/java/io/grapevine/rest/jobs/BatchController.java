@@ -17,6 +17,7 @@ import io.grapevine.rest.model.BatchView;
 import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.model.SubmissionView;
 import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
 import java.io.IOException;
@@ -81,14 +82,23 @@ final class BatchController {
   }
 
   /** Submits a batch of any size, whose items may be files. */
-  @PostMapping(path = PATH, consumes = ListTypes.CHILDREN)
+  @PostMapping(
+      path = PATH,
+      consumes = {ListTypes.CHILDREN, MediaType.MULTIPART_FORM_DATA_VALUE})
   @Requires(AccessLevel.SUBMIT)
   ResponseEntity<SubmissionView<BatchView>> submitList(
       SubmissionParameters parameters,
-      SubmissionArguments.SpooledBody list,
+      Upload upload,
       @RequestHeader("Prefer") @Nullable String prefer)
       throws IOException {
-    return submit(null, Content.of(ListTypes.CHILDREN, list.bytes(), () -> {}), parameters, prefer);
+    Content list = upload.value();
+    if (!ListTypes.isChildren(list.mediaType())) {
+      throw ProblemException.of(
+          ProblemType.INVALID_BATCH,
+          "The form of a batch begins with the part $, of the type %s."
+              .formatted(ListTypes.CHILDREN));
+    }
+    return submit(null, list, parameters, prefer);
   }
 
   /**

@@ -141,7 +141,7 @@ final class BatchResultsController {
     return sent;
   }
 
-  private static void write(JobTrees.Ended child, OutputStream out) throws IOException {
+  private void write(JobTrees.Ended child, OutputStream out) throws IOException {
     write("{\"item\":" + child.place(), out);
     Failure failure = child.failure();
     if (failure != null) {
@@ -150,13 +150,14 @@ final class BatchResultsController {
               .formatted(failure.code(), JsonText.quoted(failure.detail()), failure.retryable()),
           out);
     } else {
-      write(child.result().get(), out);
+      write(child.job(), child.result().get(), out);
     }
     write("}\n", out);
   }
 
-  private static void write(Content result, OutputStream out) throws IOException {
-    if (JoinedResults.isValue(result)) {
+  private void write(JobId job, Content result, OutputStream out) throws IOException {
+    boolean isReadable = !result.isComposite() && !store.files().isAnyGone(job, result);
+    if (isReadable && JoinedResults.isValue(result)) {
       write(",\"result\":", out);
       // The decoder never splits a character between two reads.
       Reader text = new InputStreamReader(result.bytes().stream(), UTF_8);
@@ -164,7 +165,10 @@ final class BatchResultsController {
       for (int count = text.read(piece); count >= 0; count = text.read(piece)) {
         write(new String(piece, 0, count).replace('\n', ' ').replace('\r', ' '), out);
       }
+    } else if (!isReadable || result.bytes().isLarge()) {
+      write(",\"job\":\"" + job + "\"", out);
     } else {
+      write(result.fileName().map(name -> ",\"name\":" + JsonText.quoted(name)).orElse(""), out);
       write(",\"mediaType\":" + JsonText.quoted(result.mediaType()) + ",\"base64\":\"", out);
       try (OutputStream base64 = Base64.getEncoder().wrap(StreamUtils.nonClosing(out))) {
         result.bytes().stream().transferTo(base64);

@@ -146,7 +146,8 @@ final class JobController {
             cursor,
             limit,
             parent == null ? new JobQuery.Scope.Jobs() : new JobQuery.Scope.ChildrenOf(parent));
-    Predicate<Job> isFound = search == null ? _ -> true : new JobSearch(service, names, search);
+    Predicate<Job> isFound =
+        search == null ? _ -> true : new JobSearch(service, store.files(), names, search);
     return pages.read(query, isFound, views::summary);
   }
 

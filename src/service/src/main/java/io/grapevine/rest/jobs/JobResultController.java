@@ -1,21 +1,28 @@
 package io.grapevine.rest.jobs;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobReader;
+import io.grapevine.coordination.JoinedResults;
 import io.grapevine.job.Content;
+import io.grapevine.job.FileEntry;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.DamagedDataException;
+import io.grapevine.job.data.Digest;
 import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Forwardable;
 import io.grapevine.rest.access.Requires;
+import io.grapevine.rest.model.FileView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.util.Base64;
 import java.util.Set;
@@ -28,15 +35,20 @@ import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RequestHeader;
+import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Serves the payload of a job, and its result with the media type that the worker gave it. The
- * worker may be hostile, so a browser must not guess the type or run anything, and saves other
- * types as a file.
+ * Serves the payload of a job, its files, and its result with the media type that the worker gave
+ * it. The worker may be hostile, so a browser must not guess the type or run anything, and saves
+ * other types as a file.
  */
 @RestController
 final class JobResultController {
+
+  /** The media type of a value with files, which is shown as its JSON and a list of links. */
+  private static final String WITH_FILES = "application/vnd.grapevine.files+json";
 
   private static final Set<String> SHOWN_INLINE =
       Set.of(
@@ -59,24 +71,26 @@ final class JobResultController {
   @GetMapping(JobController.PATH + "/{id}/result")
   @Requires(AccessLevel.READ)
   @Forwardable
-  ResponseEntity<Resource> result(
+  @Nullable ResponseEntity<Resource> result(
       @PathVariable JobId id,
       @RequestHeader(HttpHeaders.RANGE) @Nullable String range,
       ApiClient client,
-      HttpServletResponse response) {
+      HttpServletResponse response)
+      throws IOException {
     Job job = store.find(id).orElseThrow(() -> Parameters.jobNotFound(id.toString()));
     Content content = store.result(id).orElseThrow(() -> noResult(job));
-    return send(id, content, range, client, response);
+    return sendValue(id, content, range, client, response);
   }
 
   @GetMapping(JobController.PATH + "/{id}/payload")
   @Requires(AccessLevel.READ)
   @Forwardable
-  ResponseEntity<Resource> payload(
+  @Nullable ResponseEntity<Resource> payload(
       @PathVariable JobId id,
       @RequestHeader(HttpHeaders.RANGE) @Nullable String range,
       ApiClient client,
-      HttpServletResponse response) {
+      HttpServletResponse response)
+      throws IOException {
     Content content =
         service
             .payload(id)
@@ -86,14 +100,68 @@ final class JobResultController {
                         ? Parameters.jobNotFound(id.toString())
                         : ProblemException.of(
                             ProblemType.NOT_FOUND,
-                            "The job has succeeded, and its payload was dropped to make room. Its"
-                                + " result is still there."));
-    return send(id, content, range, client, response);
+                            "The job has ended, and its payload was dropped to make room."));
+    return sendValue(id, content, range, client, response);
+  }
+
+  @GetMapping(JobController.PATH + "/{id}/files/{digest}")
+  @Requires(AccessLevel.READ)
+  @Forwardable
+  ResponseEntity<Resource> file(
+      @PathVariable JobId id,
+      @PathVariable Digest digest,
+      @RequestParam @Nullable String name,
+      @RequestHeader(HttpHeaders.RANGE) @Nullable String range,
+      ApiClient client,
+      HttpServletResponse response) {
+    Content file = store.files().ofJob(id, digest).orElseThrow(JobResultController::gone);
+    return send(file, name == null ? null : FileEntry.baseName(name), range, client, response);
+  }
+
+  /** Returns null if it has written the response itself. */
+  private @Nullable ResponseEntity<Resource> sendValue(
+      JobId id,
+      Content content,
+      @Nullable String range,
+      ApiClient client,
+      HttpServletResponse response)
+      throws IOException {
+    if (store
+        .files()
+        .isAnyGone(id, content.isComposite() ? content.largeParts() : content.blobs())) {
+      throw gone();
+    }
+    if (!content.isComposite()) {
+      return send(content, content.fileName().orElse(null), range, client, response);
+    }
+    // The body of a batch is no JSON, and that of a hostile worker may not be either.
+    Bytes json =
+        JoinedResults.isValue(content) ? content.bytes() : Bytes.wrap("null".getBytes(UTF_8));
+    ResponseHeaders.sandbox(response);
+    response.setContentType(WITH_FILES);
+    OutputStream out = response.getOutputStream();
+    out.write("{\"json\":".getBytes(UTF_8));
+    json.stream().transferTo(out);
+    String separator = ",\"files\":[";
+    for (var files = FileView.allOf(id, content.files(), store.files()).iterator();
+        files.hasNext();
+        separator = ",") {
+      out.write((separator + JsonMapper.shared().writeValueAsString(files.next())).getBytes(UTF_8));
+    }
+    out.write("]}".getBytes(UTF_8));
+    return null;
+  }
+
+  private static ProblemException gone() {
+    return ProblemException.of(
+        ProblemType.FILE_GONE,
+        "The job does not have this file any more. Submit the job again. Results stay longer with a"
+            + " higher grapevine.storage.max-kept-size.");
   }
 
   private static ResponseEntity<Resource> send(
-      JobId id,
       Content content,
+      @Nullable String name,
       @Nullable String range,
       ApiClient client,
       HttpServletResponse response) {
@@ -107,10 +175,11 @@ final class JobResultController {
             .header(
                 "Repr-Digest",
                 "sha-256=:" + Base64.getEncoder().encodeToString(content.digest().toBytes()) + ":");
-    if (!isShownInline(type)) {
+    if (name != null || !isShownInline(type)) {
+      var disposition =
+          isShownInline(type) ? ContentDisposition.inline() : ContentDisposition.attachment();
       answer.header(
-          HttpHeaders.CONTENT_DISPOSITION,
-          ContentDisposition.attachment().filename("result-" + id).build().toString());
+          HttpHeaders.CONTENT_DISPOSITION, disposition.filename(name, UTF_8).build().toString());
     }
     return new ContentResource(content.bytes(), client.account()).send(answer, range);
   }
@@ -121,8 +190,8 @@ final class JobResultController {
    */
   private static void check(Bytes bytes) {
     try {
-      if (bytes.source() != null && (bytes.size() <= MAX_CHECKED_FIRST || bytes.isDamaged())) {
-        bytes.forEachPiece(_ -> {});
+      if (bytes.source() != null) {
+        (bytes.size() <= MAX_CHECKED_FIRST ? bytes : bytes.slice(0, 1)).forEachPiece(_ -> {});
       }
     } catch (DamagedDataException damaged) {
       throw new UncheckedIOException(damaged);

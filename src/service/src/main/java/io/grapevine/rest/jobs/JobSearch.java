@@ -1,17 +1,21 @@
 package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
 import io.grapevine.libp2p.peer.PeerId;
+import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Locale;
 import java.util.StringJoiner;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Matches the jobs that contain every word of a search text, ignoring case. */
 final class JobSearch implements Predicate<Job> {
@@ -21,6 +25,8 @@ final class JobSearch implements Predicate<Job> {
    */
   private static final int PAYLOAD_SEARCHED = 2_048;
 
+  private static final int FILES_SEARCHED = 20;
+
   /**
    * Matches JSON escapes. They are decoded for the search, since many clients escape all non-ASCII
    * characters.
@@ -28,11 +34,13 @@ final class JobSearch implements Predicate<Job> {
   private static final Pattern ESCAPE = Pattern.compile("\\\\(?:u(\\p{XDigit}{4})|([\"/\\\\]))");
 
   private final CoordinationService service;
+  private final JobFiles files;
   private final PeerNames names;
   private final List<String> words;
 
-  JobSearch(CoordinationService service, PeerNames names, String text) {
+  JobSearch(CoordinationService service, JobFiles files, PeerNames names, String text) {
     this.service = service;
+    this.files = files;
     this.names = names;
     this.words = List.of(text.toLowerCase(Locale.ROOT).split("\\s+", -1));
   }
@@ -60,11 +68,26 @@ final class JobSearch implements Predicate<Job> {
     if (outcome != null && outcome.failure() != null) {
       text.add(outcome.failure().detail());
     }
-    service
-        .payload(job.id())
-        .ifPresent(
-            payload -> text.add(unescaped(payload.bytes().slice(0, PAYLOAD_SEARCHED).text())));
+    service.payload(job.id()).ifPresent(payload -> text.add(beginningOf(job, payload)));
     return text.toString();
+  }
+
+  /**
+   * The beginning of the body and the names of the first files, unless retention has deleted those.
+   */
+  private String beginningOf(Job job, Content payload) {
+    if (files.isAnyGone(job.id(), payload.largeParts())) {
+      return "";
+    }
+    try {
+      return unescaped(payload.body().bytes().slice(0, PAYLOAD_SEARCHED).text())
+          + payload.files().stream()
+              .limit(FILES_SEARCHED)
+              .map(it -> " " + it.name())
+              .collect(Collectors.joining());
+    } catch (UncheckedIOException _) {
+      return ""; // One damaged payload must not hide the other jobs.
+    }
   }
 
   private static String unescaped(String json) {

@@ -14,6 +14,7 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.WaitReason;
 import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.ledger.OutcomeLedger;
+import io.grapevine.limits.HeapBudget;
 import io.grapevine.rest.model.BatchView;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.JobView.Circumstances;
@@ -121,7 +122,10 @@ final class JobViews {
   JobView full(Job job) {
     ResultView result =
         job.outcome() != null && job.outcome().hasResult()
-            ? store.result(job.id()).map(ResultView::of).orElse(null)
+            ? store
+                .result(job.id())
+                .map(it -> ResultView.of(job.id(), it, store.files()))
+                .orElse(null)
             : null;
     CallbackStatus callback = store.callbackStatus(job).orElse(null);
     return JobView.of(job, result, circumstances(job), callback, names);
@@ -162,7 +166,7 @@ final class JobViews {
           entries.next() != null; ) {
         items++;
       }
-    } catch (IOException _) {
+    } catch (IOException | HeapBudget.NoMemoryException _) {
       // A store that fails must not hide that the batch was accepted.
     }
     return new JobTrees.Counts(items, 0, 0, 0, null);

@@ -4,7 +4,6 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.job.WorkType;
 import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Requires;
-import io.grapevine.rest.jobs.SubmissionArguments.SpooledBody;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.SubmissionView;
 import java.io.IOException;
@@ -16,7 +15,7 @@ import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Submits a job whose payload is the body of the request, such as a PDF or a video. */
+/** Submits a job whose payload is the body of the request, such as a PDF, a video or a form. */
 @RestController
 final class RawJobController {
   private final SubmissionReader reader;
@@ -34,10 +33,10 @@ final class RawJobController {
   ResponseEntity<SubmissionView<JobView>> submit(
       @PathVariable WorkType type,
       SubmissionParameters options,
-      SpooledBody payload,
+      Upload payload,
       @RequestHeader("Prefer") @Nullable String prefer)
       throws IOException {
-    JobRequest job = reader.rawJob(type, options, payload.bytes());
+    JobRequest job = reader.rawJob(type, options, payload.value());
     return submissions.submit(job, prefer, JobController.PATH, views::full, views::accepted);
   }
 }

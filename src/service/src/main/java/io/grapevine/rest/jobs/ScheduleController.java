@@ -141,7 +141,7 @@ final class ScheduleController {
           ResponseEntity.status(isNew ? HttpStatus.CREATED : HttpStatus.OK).body(view(schedule));
 
       case ScheduleService.Refused(Submission reason) ->
-          throw Submissions.refusal(reason, job, "/job");
+          throw Submissions.refusal(reason, job.payload(), "/job");
     };
   }
 

@@ -8,10 +8,7 @@ import org.jspecify.annotations.Nullable;
  * query, since the body is taken.
  */
 record SubmissionParameters(
-    Map<String, String[]> query,
-    @Nullable String contentType,
-    String client,
-    @Nullable String idempotencyKey) {
+    Map<String, String[]> query, String client, @Nullable String idempotencyKey) {
 
   String @Nullable [] all(String name) {
     return query.get(name);

@@ -9,6 +9,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.binding.JsonBody;
@@ -24,9 +25,7 @@ import java.io.IOException;
 import java.lang.reflect.RecordComponent;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.springframework.http.MediaType;
 import org.springframework.stereotype.Component;
 import tools.jackson.core.JsonPointer;
 import tools.jackson.databind.node.ObjectNode;
@@ -36,8 +35,6 @@ import tools.jackson.databind.node.ObjectNode;
  */
 @Component
 final class SubmissionReader {
-
-  private static final int MAX_MEDIA_TYPE_LENGTH = 255;
 
   /** These options have a query parameter that is repeated for each of their values. */
   private static final Map<String, String> SINGULARS =
@@ -63,7 +60,9 @@ final class SubmissionReader {
    *
    * @throws ProblemException if the body is not a job
    */
-  JobRequest job(Bytes body, String client, @Nullable String idempotencyKey) throws IOException {
+  JobRequest job(Upload upload, @Nullable String idempotencyKey) throws IOException {
+    Bytes body = upload.bytes().bytes();
+    String client = upload.client();
     if (body.source() == null) {
       return job(body.array(), client, idempotencyKey);
     }
@@ -72,7 +71,7 @@ final class SubmissionReader {
     if (job.options().payloadFrom() != null) {
       return job;
     }
-    Content payload = Content.of(Content.JSON, parts.payload(), () -> {});
+    Content payload = Content.of(Content.JSON, Blob.of(parts.payload()));
     return new JobRequest(job.type(), payload, job.options(), client, idempotencyKey);
   }
 
@@ -101,21 +100,19 @@ final class SubmissionReader {
   /**
    * Reads a job whose body is its payload, and whose options are in the query.
    *
-   * @throws ProblemException if an option or the media type is wrong, or JSON is malformed
+   * @throws ProblemException if an option is wrong, or JSON is malformed
    */
-  JobRequest rawJob(WorkType type, SubmissionParameters query, Bytes body) throws IOException {
-    String mediaType =
-        Objects.requireNonNullElse(query.contentType(), MediaType.APPLICATION_OCTET_STREAM_VALUE);
-    if (mediaType.length() > MAX_MEDIA_TYPE_LENGTH
-        || !mediaType.matches("[\\w.+-]+/[\\w.+-]+( *;[ -~]*)?")) {
+  JobRequest rawJob(WorkType type, SubmissionParameters query, Content body) {
+    if (body.isJson() && !body.files().isLone()) {
+      LargeJob.checkValue(body.bytes());
+    } else if (body.isComposite()) {
       throw ProblemException.of(
-          ProblemType.UNSUPPORTED_MEDIA_TYPE,
-          "The Content-Type must be a media type such as application/pdf.");
+          ProblemType.INVALID_REQUEST, "Send a list of jobs to " + BatchController.PATH + ".");
     }
-    if (Content.isJson(mediaType)) {
-      LargeJob.checkValue(body);
-    }
-    return fromQuery(query, type, Content.of(ListTypes.plainMediaType(mediaType), body, () -> {}));
+    return fromQuery(
+        query,
+        type,
+        Content.of(ListTypes.plainMediaType(body.mediaType()), body.body(), body.files()));
   }
 
   /**

@@ -102,7 +102,7 @@ final class Submissions {
     return switch (service.submitAll(requests)) {
       case BulkSubmission.Accepted all -> all;
       case BulkSubmission.Refused(int index, Submission reason) ->
-          throw refusal(reason, requests.get(index), "/jobs/" + index);
+          throw refusal(reason, requests.get(index).payload(), "/jobs/" + index);
     };
   }
 
@@ -110,7 +110,7 @@ final class Submissions {
     return switch (answer) {
       case Submission.Accepted(Job job) -> job;
       case Submission.Repeated(Job job) -> job;
-      default -> throw refusal(answer, request, "");
+      default -> throw refusal(answer, request.payload(), "");
     };
   }
 
@@ -119,7 +119,7 @@ final class Submissions {
    *
    * @param pointer to the job in the body of the request
    */
-  static ProblemException refusal(Submission answer, JobRequest request, String pointer) {
+  static ProblemException refusal(Submission answer, Content payload, String pointer) {
     return switch (answer) {
       case Submission.Accepted _, Submission.Repeated _ ->
           throw new IllegalArgumentException("the job was accepted");
@@ -130,7 +130,7 @@ final class Submissions {
                       .formatted(conflict.existing()))
               .at(JobController.PATH + "/" + conflict.existing());
       case Submission.InvalidPayload(List<PayloadError> errors) ->
-          invalid(request.payload(), errors, pointer);
+          invalid(payload, errors, pointer);
       case Submission.OutOfRange range ->
           ValidationErrors.invalidJob(
               pointer, List.of(new PayloadError("/" + range.field(), range.detail())));

@@ -1,9 +1,13 @@
 package io.grapevine.rest.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.grapevine.coordination.JobFiles;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
+import io.grapevine.job.JobId;
 import io.grapevine.job.Receipt;
 import io.grapevine.rest.binding.RawJson;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,24 +17,43 @@ import org.jspecify.annotations.Nullable;
  * @param digest absent in lists, which read only the receipt, whose digest is an HMAC
  * @param json absent in lists, if it is not JSON, if it is damaged, or if it is larger than {@link
  *     #MAX_JSON_SIZE}
+ * @param files the first hundred; absent in lists, and if it has none
+ * @param gone present if retention has deleted its body or one of these files
  */
 public record ResultView(
-    @Nullable String mediaType, long size, @Nullable String digest, @Nullable RawJson json) {
+    @Nullable String mediaType,
+    long size,
+    @Nullable String digest,
+    @Nullable RawJson json,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<FileView> files,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Boolean gone) {
 
   /** The maximum size of a JSON result that is inlined in its job, in bytes. */
   public static final int MAX_JSON_SIZE = 64 * 1024;
 
+  private static final int MAX_FILES = 100;
+
   /** The full view, which inlines a small JSON result. */
-  public static ResultView of(Content content) {
+  public static ResultView of(JobId job, Content content, JobFiles store) {
+    boolean isGone = content.hasBlobs() && store.isAnyGone(job, content.largeParts());
+    List<FileView> files =
+        isGone || content.files().isEmpty()
+            ? null
+            : FileView.allOf(job, content.files(), store).limit(MAX_FILES).toList();
+    boolean showsJson =
+        content.isJson()
+            && !content.files().isLone()
+            && content.bytes().size() <= MAX_JSON_SIZE
+            && !content.isDamaged()
+            && !isGone;
+    isGone |= files != null && files.stream().anyMatch(it -> it.gone() != null);
     return new ResultView(
         content.mediaType(),
         content.size(),
-        content.digest().hex(),
-        Content.isJson(content.mediaType())
-                && content.size() <= MAX_JSON_SIZE
-                && !content.bytes().isDamaged()
-            ? RawJson.of(content.bytes().array())
-            : null);
+        (content.isComposite() ? content.fingerprint() : content.digest()).hex(),
+        showsJson ? RawJson.of(content.bytes().array()) : null,
+        files,
+        isGone ? true : null);
   }
 
   /** The view for lists, from the receipt, which does not load the result. */
@@ -39,6 +62,8 @@ public record ResultView(
         job.isParent() || job.outcome() == null || !job.outcome().hasResult()
             ? null
             : job.outcome().receipt();
-    return receipt == null ? null : new ResultView(null, receipt.usage().resultSize(), null, null);
+    return receipt == null
+        ? null
+        : new ResultView(null, receipt.usage().resultSize(), null, null, null, null);
   }
 }

@@ -4,10 +4,11 @@ import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.machine.DiskException;
-import io.grapevine.coordination.machine.Spool;
+import io.grapevine.coordination.machine.DiskFullException;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.DamagedDataException;
+import io.grapevine.job.data.Digest;
 import io.grapevine.limits.HeapBudget;
 import io.grapevine.membership.MembershipException;
 import jakarta.servlet.http.HttpServletRequest;
@@ -62,15 +63,21 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
   /** What a client is told about a parameter of each type if its value does not parse. */
   private static final Map<Class<?>, String> EXPECTED =
       Map.of(
-          boolean.class, "must be true or false",
-          JobId.class, "must be a UUID from an earlier answer",
-          WorkType.class, "must be the name of a work type, such as echo",
-          Instant.class, "must be an RFC 3339 time, such as 2026-01-31T12:00:00Z");
+          boolean.class,
+          "must be true or false",
+          JobId.class,
+          "must be a UUID from an earlier answer",
+          Digest.class,
+          "must be a SHA-256 in 64 lower-case hexadecimal digits",
+          WorkType.class,
+          "must be the name of a work type, such as echo",
+          Instant.class,
+          "must be an RFC 3339 time, such as 2026-01-31T12:00:00Z");
 
   @ExceptionHandler({
     ProblemException.class,
     HeapBudget.NoMemoryException.class,
-    Spool.FullException.class,
+    DiskFullException.class,
     StoreAccessException.class,
     DiskException.class,
     MembershipException.class
@@ -85,7 +92,7 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
     return switch (cause) {
       case ProblemException problem -> problem;
       case HeapBudget.NoMemoryException none -> ProblemException.of(none);
-      case Spool.FullException _ ->
+      case DiskFullException _ ->
           ProblemException.temporary(
               ProblemType.STORAGE_UNAVAILABLE, detail + " Retry later or use another peer.");
       // The exception's own message is internal, so clients get a general sentence.

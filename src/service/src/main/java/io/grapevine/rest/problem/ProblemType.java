@@ -75,9 +75,19 @@ public enum ProblemType {
       409, "Not retried", "The job cannot be retried. The detail says why, and what to do."),
   SCHEDULE_NOT_RUN(
       409, "Schedule was not run", "The schedule has stopped, or its previous job is unfinished."),
+  FILE_GONE(
+      410,
+      "File is gone",
+      "The job is still there, but this file or large body was deleted, because its tree no longer"
+          + " needed it or to make room."),
   CONTENT_TOO_LARGE(413, "Content too large", "The body is too large for this peer."),
   UNSUPPORTED_MEDIA_TYPE(
       415, "Unsupported media type", "This call does not accept the media type of the body."),
+  UNKNOWN_FILE(
+      422,
+      "Unknown file",
+      "The request refers to a file that this client has not uploaded here in the last hour, and"
+          + " that none of its jobs has. Send its bytes."),
   QUOTA_EXCEEDED(
       429,
       "Quota exceeded",

@@ -7,6 +7,7 @@ import io.grapevine.rest.access.Access;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ProblemWriter;
+import io.grapevine.work.http.FormReader;
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ReadListener;
 import jakarta.servlet.ServletException;
@@ -29,7 +30,8 @@ import org.springframework.web.filter.OncePerRequestFilter;
  * only its beginning stays on the heap.
  */
 final class BodyLimitFilter extends OncePerRequestFilter {
-  private static final Pattern SPOOLED = Pattern.compile("/api/v1/(jobs|queues/[^/]+/jobs)");
+  private static final Pattern SPOOLED =
+      Pattern.compile("/api/v1/(jobs|queues/[^/]+/jobs|files/[0-9a-f]{64})");
 
   private final ClientMemory budget;
 
@@ -41,10 +43,11 @@ final class BodyLimitFilter extends OncePerRequestFilter {
   protected void doFilterInternal(
       HttpServletRequest request, HttpServletResponse response, FilterChain chain)
       throws ServletException, IOException {
+    String type = String.valueOf(request.getContentType());
     boolean isSpooled =
         SPOOLED.matcher(request.getServletPath()).matches()
             || (request.getServletPath().equals("/api/v1/batches")
-                && ListTypes.isChildren(String.valueOf(request.getContentType())));
+                && (ListTypes.isChildren(type) || FormReader.isForm(type)));
     if (!isSpooled && request.getContentLengthLong() > Bytes.MAX_ARRAY) {
       ProblemWriter.write(request, response, tooLarge());
       return;

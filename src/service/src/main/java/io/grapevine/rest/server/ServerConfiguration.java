@@ -146,7 +146,7 @@ class ServerConfiguration {
   }
 
   private static void configure(Connector connector, int maxConnections) {
-    // No call takes a form, and curl declares any raw payload as one.
+    // No call takes a URL-encoded form, and curl declares any raw payload as one.
     connector.setParseBodyMethods("");
     connector.setProperty("maxConnections", Integer.toString(maxConnections));
     connector.setProperty("continueResponseTiming", "onRead");

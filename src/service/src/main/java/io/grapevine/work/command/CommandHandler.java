@@ -2,9 +2,12 @@ package io.grapevine.work.command;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.machine.Spool;
+import io.grapevine.coordination.FilePlaces;
+import io.grapevine.coordination.machine.DiskFullException;
+import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.job.data.WellFormedText;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
@@ -15,6 +18,7 @@ import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkResult;
 import java.io.File;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.Reader;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,14 +38,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.http.MediaType;
 import org.springframework.http.MediaTypeFactory;
-import org.springframework.util.FileSystemUtils;
 
 /**
  * Runs a program for each job. The payload is its stdin, or the file {@code {input}}. The result is
  * its stdout, or the file {@code {output}}, and all other output is the job's log. A suffix, as in
  * {@code {output}.mp4}, is part of the file's name and gives the result its media type.
  *
- * <p>There is no shell, and nothing that a submitter sends becomes an argument or a file name.
+ * <p>If the payload is JSON with files, it has their paths, all within the folder {@code
+ * $GRAPEVINE_FILES}. There is no shell, and nothing that a submitter sends becomes an argument.
  */
 public final class CommandHandler implements ReadinessReporter {
   /** After a command could not be started, the worker takes no such job for this time. */
@@ -80,7 +84,6 @@ public final class CommandHandler implements ReadinessReporter {
   private final Set<Integer> busySlots = ConcurrentHashMap.newKeySet();
   private final List<String> arguments;
   private final int concurrency;
-  private final Path folder;
   private final AtomicBoolean isSearching = new AtomicBoolean();
   private volatile boolean isMissing;
   private volatile Fault fault = new Fault("", System.nanoTime());
@@ -89,10 +92,9 @@ public final class CommandHandler implements ReadinessReporter {
   private record Fault(String reason, long until) {}
 
   /**
-   * @param folder for the files of running jobs. Those that a crash has left there are deleted
    * @throws IllegalArgumentException if the program is not installed
    */
-  public CommandHandler(WorkType type, List<String> arguments, int concurrency, Path folder) {
+  public CommandHandler(WorkType type, List<String> arguments, int concurrency) {
     if (arguments.isEmpty() || !isProgram(arguments.getFirst())) {
       throw new IllegalArgumentException(
           "the program of %s was not found. Install it, or give its full path as the first argument."
@@ -101,8 +103,6 @@ public final class CommandHandler implements ReadinessReporter {
     this.type = type;
     this.arguments = List.copyOf(arguments);
     this.concurrency = concurrency;
-    this.folder = folder.resolve("type-" + type).toAbsolutePath();
-    FileSystemUtils.deleteRecursively(this.folder.toFile());
   }
 
   private static boolean isProgram(String name) {
@@ -191,7 +191,7 @@ public final class CommandHandler implements ReadinessReporter {
   private WorkResult run(WorkContext job, int slot) throws InterruptedException {
     Path files;
     try {
-      files = Files.createTempDirectory(Files.createDirectories(folder), "job-");
+      files = job.folder();
     } catch (IOException failed) {
       throw notStarted(failed, job);
     }
@@ -210,8 +210,6 @@ public final class CommandHandler implements ReadinessReporter {
       throw WorkFailedException.retryable(
               "The worker cannot keep the command's result: " + failed.getMessage())
           .causedBy(failed);
-    } finally {
-      FileSystemUtils.deleteRecursively(files.toFile());
     }
   }
 
@@ -232,17 +230,35 @@ public final class CommandHandler implements ReadinessReporter {
       throw WorkFailedException.deferred(NO_PROGRAM);
     }
     try {
-      job.movePayload(input);
+      writeInput(job, input);
       return command.start();
     } catch (IOException failed) {
       throw notStarted(failed, job);
     }
   }
 
-  /** This costs the job no attempt. A payload that does not fit says nothing about other jobs. */
+  private static void writeInput(WorkContext job, Path input) throws IOException {
+    Content payload = job.payload();
+    job.blobs().requireRoom(payload.size());
+    try (OutputStream out = Files.newOutputStream(input)) {
+      if (payload.isComposite()) {
+        var _ = FilePlaces.save(payload, job.folder(), out);
+      } else {
+        payload.bytes().stream().transferTo(out);
+      }
+    } catch (IllegalArgumentException misplaced) {
+      throw WorkFailedException.badInput(String.valueOf(misplaced.getMessage()));
+    }
+  }
+
+  /**
+   * This costs the job no attempt. A payload that does not fit or is damaged says nothing about
+   * other jobs.
+   */
   private WorkFailedException notStarted(IOException cause, WorkContext job) {
     String reason = "the command cannot be started: " + cause.getMessage();
-    if (!(cause instanceof Spool.FullException) && !job.isCancelled()) {
+    if (!(cause instanceof DiskFullException || cause instanceof DamagedDataException)
+        && !job.isCancelled()) {
       fault = new Fault(reason, System.nanoTime() + FAULT_DELAY.toNanos());
     }
     return WorkFailedException.deferred(reason).causedBy(cause);
@@ -269,6 +285,7 @@ public final class CommandHandler implements ReadinessReporter {
               .replace("{output}", files.resolve("output").toString()));
     }
     ProcessBuilder command = TaskEnvironment.withoutSettings(new ProcessBuilder(words));
+    command.environment().put("GRAPEVINE_FILES", files.toString());
     command.environment().put("GRAPEVINE_JOB", job.attempt().job().toString());
     command.environment().put("GRAPEVINE_ATTEMPT", Integer.toString(job.attempt().number()));
     return command;

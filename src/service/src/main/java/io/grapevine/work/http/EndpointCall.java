@@ -1,7 +1,10 @@
 package io.grapevine.work.http;
 
-import io.grapevine.coordination.machine.Spool;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grapevine.coordination.machine.DiskFullException;
 import io.grapevine.job.Content;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.limits.Backoff;
 import io.grapevine.limits.RetryDelay;
 import io.grapevine.work.WorkContext;
@@ -9,11 +12,15 @@ import io.grapevine.work.WorkFailedException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
 import org.apache.hc.core5.http.HttpHeaders;
 import org.apache.hc.core5.http.io.entity.EntityTemplate;
 import org.jspecify.annotations.Nullable;
+import org.springframework.http.ContentDisposition;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -149,7 +156,7 @@ final class EndpointCall {
     for (int failures = 1; ; failures++) {
       try {
         return send("GET", url, job.timeLeft().plus(INTERRUPT_TIME));
-      } catch (BodyTooLargeException | ExchangeTimeoutException | Spool.FullException hopeless) {
+      } catch (BodyTooLargeException | ExchangeTimeoutException | DiskFullException hopeless) {
         throw hopeless;
       } catch (IOException broken) {
         if (failures == MAX_FAILED_POLLS) {
@@ -189,13 +196,7 @@ final class EndpointCall {
     request.setHeader("Grapevine-Time-Left", job.timeLeft().toMillis());
     job.trace().ifPresent(trace -> request.setHeader("traceparent", trace.text()));
     if ("POST".equals(method)) {
-      Content payload = job.payload();
-      boolean isPresentable = EndpointResponse.isPresentable(payload.mediaType());
-      request.setHeader(
-          HttpHeaders.CONTENT_TYPE, isPresentable ? payload.mediaType() : Content.JSON);
-      request.setEntity(
-          new EntityTemplate(
-              payload.size(), null, null, out -> payload.bytes().stream().transferTo(out)));
+      setBody(request);
     }
     return client.exchange(
         url,
@@ -206,6 +207,38 @@ final class EndpointCall {
           slots.heard(response);
           return EndpointResponse.read(response, job);
         });
+  }
+
+  private void setBody(HttpUriRequestBase request) {
+    Content payload = job.payload();
+    Supplier<Stream<Bytes>> pieces;
+    if (FormWriter.isNeededFor(payload)) {
+      FormWriter form = new FormWriter(payload);
+      request.setHeader(HttpHeaders.CONTENT_TYPE, form.mediaType());
+      pieces = () -> form.pieces(job::payloadTree);
+    } else {
+      boolean isPresentable = EndpointResponse.isPresentable(payload.mediaType());
+      request.setHeader(
+          HttpHeaders.CONTENT_TYPE, isPresentable ? payload.mediaType() : Content.JSON);
+      payload
+          .fileName()
+          .ifPresent(
+              name ->
+                  request.setHeader(
+                      "Content-Disposition",
+                      ContentDisposition.attachment().filename(name, UTF_8).build()));
+      pieces = () -> Stream.of(payload.bytes());
+    }
+    request.setEntity(
+        new EntityTemplate(
+            pieces.get().mapToLong(Bytes::size).sum(),
+            null,
+            null,
+            out -> {
+              for (Iterator<Bytes> each = pieces.get().iterator(); each.hasNext(); ) {
+                each.next().stream().transferTo(out);
+              }
+            }));
   }
 
   /** Reports a body such as {@code {"percent": 40, "message": "page 4", "log": "new lines\n"}}. */

@@ -1,16 +1,16 @@
 package io.grapevine.work.http;
 
 import io.grapevine.job.Content;
-import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Blob;
+import io.grapevine.job.data.Digest;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkFailedException;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.apache.hc.core5.http.ClassicHttpResponse;
 import org.apache.hc.core5.http.HttpHeaders;
@@ -25,14 +25,9 @@ import tools.jackson.databind.node.MissingNode;
  * @param location the raw {@code Location} header, which says where the result is or will be
  * @param retryAfter the delay that the endpoint asks for
  * @param content the whole body of a result, or the start of any other body
- * @param isWritten whether the body went to the output of the job
  */
 public record EndpointResponse(
-    int status,
-    Optional<String> location,
-    Optional<Duration> retryAfter,
-    Content content,
-    boolean isWritten) {
+    int status, Optional<String> location, Optional<Duration> retryAfter, Content content) {
 
   static final int ACCEPTED = 202;
   static final int SEE_OTHER = 303;
@@ -47,32 +42,43 @@ public record EndpointResponse(
   private static final int MAX_ERROR_SIZE = 1 << 20;
 
   private static final Pattern MEDIA_TYPE = Pattern.compile("[\\x20-\\x7e]{1,255}");
-  private static final String UNKNOWN_MEDIA_TYPE = "application/octet-stream";
 
-  /** Reads a response. A result that is large goes to the output of the job as it comes. */
+  /**
+   * Reads a response. The files and the large body of a result go to the peer's folder as they
+   * come.
+   */
   public static EndpointResponse read(ClassicHttpResponse response, WorkContext job)
       throws IOException {
     int status = response.getCode();
+    String header = Responses.header(response, HttpHeaders.CONTENT_TYPE);
+    String mediaType = isPresentable(header) ? header : Content.BINARY;
     if (status / 100 != 2 || status == ACCEPTED) {
       byte[] body =
           status == ACCEPTED
               ? Responses.body(response, MAX_ERROR_SIZE)
               : Responses.content(response).readNBytes(MAX_ERROR_SIZE);
-      return of(response, body, false);
+      return of(response, Content.of(mediaType, body));
     }
-    InputStream body = Responses.content(response);
-    EndpointResponse head = of(response, body.readNBytes(Bytes.MAX_PIECE + 1), false);
-    if (!head.content().bytes().isLarge()) {
-      return head;
+    Function<Digest, Blob> noReferences =
+        _ -> {
+          throw new IllegalArgumentException("an endpoint has to send the bytes of each file");
+        };
+    try {
+      return of(
+          response,
+          FormReader.read(
+              mediaType,
+              Responses.header(response, "Content-Disposition"),
+              Responses.content(response),
+              job.blobs(),
+              noReferences));
+    } catch (IllegalArgumentException malformed) {
+      throw WorkFailedException.retryable(
+          "The endpoint's answer is malformed: " + malformed.getMessage());
     }
-    OutputStream output = job.output(head.content().mediaType());
-    output.write(head.content().bytes().array());
-    body.transferTo(output);
-    return of(response, new byte[0], true);
   }
 
-  private static EndpointResponse of(ClassicHttpResponse response, byte[] body, boolean isWritten) {
-    String mediaType = Responses.header(response, HttpHeaders.CONTENT_TYPE);
+  private static EndpointResponse of(ClassicHttpResponse response, Content content) {
     return new EndpointResponse(
         response.getCode(),
         Optional.of(Responses.header(response, HttpHeaders.LOCATION))
@@ -81,8 +87,7 @@ public record EndpointResponse(
             Responses.header(response, HttpHeaders.RETRY_AFTER),
             Responses.header(response, HttpHeaders.DATE),
             InstantSource.system()),
-        Content.of(isPresentable(mediaType) ? mediaType : UNKNOWN_MEDIA_TYPE, body),
-        isWritten);
+        content);
   }
 
   /** Whether the media type may be a header's value. */

@@ -2,10 +2,11 @@ package io.grapevine.work.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.machine.Spool;
+import io.grapevine.coordination.machine.DiskFullException;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Readiness;
@@ -131,7 +132,7 @@ public final class HttpForwardHandler implements ReadinessReporter {
     health.reached();
     breaker.answered(job.attempt().job());
     if (response.isSuccess()) {
-      return response.isWritten() ? WorkResult.WRITTEN : new WorkResult(response.content());
+      return new WorkResult(response.content());
     }
     JsonNode body = response.json();
     job.log(body.path("log").stringValue(""));
@@ -146,7 +147,7 @@ public final class HttpForwardHandler implements ReadinessReporter {
     return switch (fault) {
       case BodyTooLargeException _ ->
           WorkFailedException.permanent(endpoint + ": " + fault.getMessage());
-      case ExchangeTimeoutException _, Spool.FullException _ ->
+      case ExchangeTimeoutException _, DiskFullException _, DamagedDataException _ ->
           WorkFailedException.retryable(detail);
       default -> {
         if (!job.isCancelled()) {

@@ -317,7 +317,7 @@ class SubmitJobTest extends RestTest {
             () ->
                 assertThatIOException()
                     .isThrownBy(() -> payload.forEachPiece(_ -> {}))
-                    .withMessageContaining("deleted"));
+                    .withMessageContaining("is missing"));
   }
 
   @Test

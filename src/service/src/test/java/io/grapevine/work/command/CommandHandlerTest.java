@@ -13,6 +13,7 @@ import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.work.TestContext;
 import io.grapevine.work.WorkFailedException;
+import io.grapevine.work.WorkResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -37,18 +38,17 @@ class CommandHandlerTest {
         "cp {input} {output}.tar.gz; echo note >&2"
       })
   void payloadAndResultUseStreamsOrFilesAndTheRestIsTheLog(String script) throws Exception {
-    handler("sh", "-c", script).run(job);
+    WorkResult result = handler("sh", "-c", script).run(job);
 
-    assertThat(job.written().toString(UTF_8)).isEqualTo(PAYLOAD);
+    assertThat(textOf(result)).isEqualTo(PAYLOAD);
     assertThat(job.logged()).hasToString("note\n");
-    assertThat(folder.resolve("type-test")).isEmptyDirectory();
   }
 
   @Test
   void argumentsPassThroughNoShell() throws Exception {
-    handler("echo", "$HOME;", "*").run(job);
+    WorkResult result = handler("echo", "$HOME;", "*").run(job);
 
-    assertThat(job.written().toString(UTF_8)).isEqualTo("$HOME; *\n");
+    assertThat(textOf(result)).isEqualTo("$HOME; *\n");
   }
 
   @ParameterizedTest
@@ -129,13 +129,18 @@ class CommandHandlerTest {
     assertThat(catchThrowableOfType(WorkFailedException.class, () -> handler.run(job)).failure())
         .isEqualTo(Failure.transientFailure(FailureCode.DEFERRED, reason));
     assertThat(handler.readiness(Requirements.NONE)).isEqualTo(Readiness.unavailable(reason));
-    assertThat(folder.resolve("type-test")).isEmptyDirectory();
 
     Files.createSymbolicLink(program, Path.of("/bin/sh"));
     await().until(() -> handler.readiness(Requirements.NONE).equals(Readiness.READY));
   }
 
+  private String textOf(WorkResult result) {
+    return result.equals(WorkResult.WRITTEN)
+        ? job.written().toString(UTF_8)
+        : result.content().bytes().text();
+  }
+
   private CommandHandler handler(String... arguments) {
-    return new CommandHandler(new WorkType("test"), List.of(arguments), 1, folder);
+    return new CommandHandler(new WorkType("test"), List.of(arguments), 1);
   }
 }

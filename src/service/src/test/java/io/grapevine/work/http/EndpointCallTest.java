@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.FailureCode;
@@ -17,6 +18,7 @@ import io.grapevine.work.WorkFailedException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -275,6 +277,16 @@ class EndpointCallTest {
     @Override
     public OutputStream output(String mediaType) {
       return context.output(mediaType);
+    }
+
+    @Override
+    public Path folder() throws IOException {
+      return context.folder();
+    }
+
+    @Override
+    public FileFolder.Scope blobs() {
+      return context.blobs();
     }
 
     @Override

@@ -211,8 +211,10 @@ class HttpForwardHandlerTest {
     Arrays.fill(large, (byte) 'x');
     answer(200, "text/plain", large);
     TestContext job = TestContext.of("1");
-    assertThat(handler(url().toString()).run(job)).isEqualTo(WorkResult.WRITTEN);
-    assertThat(job.written().toByteArray()).isEqualTo(large);
+    Content result = handler(url().toString()).run(job).content();
+
+    assertThat(result.bytes().heapSize()).isZero();
+    assertThat(result.bytes().array()).isEqualTo(large);
   }
 
   @Test

@@ -23,10 +23,11 @@ import org.springframework.util.unit.DataSize;
  * @param lease silence of a worker after which another one gets the job
  * @param maxActive jobs that run at once; further ones are queued
  * @param maxWaiting unfinished jobs in the store, whether due or not; further ones get a 503
- * @param maxWaitingSize total size of their payloads; further jobs get a 503
+ * @param maxWaitingSize total size of their payloads, and of the files that cannot be deleted yet;
+ *     further jobs get a 503
  * @param maxClientWaiting unfinished jobs of one client; further ones get a 429
- * @param maxClientWaitingSize total size of the payloads of one client's unfinished jobs; further
- *     ones get a 429
+ * @param maxClientWaitingSize total size of the payloads of one client's unfinished jobs, and of
+ *     its files that cannot be deleted yet; further jobs get a 429
  * @param clientRate jobs per second of one client, twice as many after a pause; further ones get a
  *     429
  * @param outcomesKept outcomes in the ledger, at most 10 000 in memory; the oldest are removed

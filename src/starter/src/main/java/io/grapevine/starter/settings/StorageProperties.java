@@ -22,7 +22,8 @@ import org.springframework.util.unit.DataSize;
  * @param deadKeptFor how long jobs that have ended without success are kept
  * @param maxKept jobs that are kept after a success, and as many again without one; the oldest are
  *     removed first
- * @param maxKeptSize total size of each of these two groups
+ * @param maxKeptSize total size of each of these two groups, and as much again for the files of
+ *     each
  */
 @ConfigurationProperties("grapevine.storage")
 public record StorageProperties(

@@ -28,10 +28,10 @@ import org.springframework.util.unit.DataSize;
  *     pool minus four, from 1 to 16
  * @param workTypes the only work types that this worker does; empty means all that it knows, except
  *     for the built-in ones that are not enabled
- * @param maxPayloadSize largest payload that this worker accepts
+ * @param maxPayloadSize largest payload that this worker accepts, including its files
  * @param resultRetention how long a result is kept that its requester has not fetched
- * @param maxResultsDisk disk space for results that were not fetched; the oldest are removed first;
- *     0 means that they do not survive a restart
+ * @param maxResultsDisk disk space for results that were not fetched, not counting their files; the
+ *     oldest are removed first; 0 means that they do not survive a restart
  * @param allowedRequesters the only peers that may send work here, each as its id, or as {@code
  *     client@id} for one of its clients; empty means all
  * @param hours time of the day in which this machine accepts jobs, such as 22:00-07:00; without it,

@@ -1,0 +1,119 @@
+package io.grapevine.coordination;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grapevine.job.Content;
+import io.grapevine.job.FileEntry;
+import io.grapevine.job.ListTypes;
+import io.grapevine.job.data.JsonText;
+import io.grapevine.limits.HeapBudget;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.OutputStream;
+import java.io.OutputStreamWriter;
+import java.io.Reader;
+import java.io.Writer;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+
+/** Brings the files of a value and their places in its JSON together. */
+public final class FilePlaces {
+  private FilePlaces() {}
+
+  /**
+   * Checks that each file has a null of its own in the body, unless that is a list of children.
+   *
+   * @throws IllegalArgumentException if one has not
+   */
+  public static void check(Content value) throws IOException {
+    value.files().verify();
+    if (value.isComposite() && !ListTypes.isChildren(value.mediaType())) {
+      try (var _ = HeapBudget.PARSING.reserveAtMost(2 * value.files().text().size())) {
+        Map<String, String> places = new HashMap<>();
+        value.files().forEach(file -> put(places, file, ""));
+        fill(value, places, OutputStream.nullOutputStream());
+      }
+    }
+  }
+
+  /**
+   * Copies each file into a new folder of its own, and writes the JSON of the value with their
+   * absolute paths in their places.
+   *
+   * @return the paths
+   * @throws IllegalArgumentException if a file has no place
+   */
+  public static Set<String> save(Content value, Path folder, OutputStream json) throws IOException {
+    Map<String, String> paths = new HashMap<>();
+    for (FileEntry file : value.files()) {
+      put(paths, file, save(file, folder).toString());
+    }
+    Set<String> saved = Set.copyOf(paths.values());
+    fill(
+        value.files().isLone() ? Content.of(Content.JSON, "null".getBytes(UTF_8)) : value,
+        paths,
+        json);
+    return saved;
+  }
+
+  /** Copies a file into a new folder within this one, and returns its absolute path. */
+  public static Path save(FileEntry file, Path folder) throws IOException {
+    Path own = Files.createTempDirectory(folder, "file-").toAbsolutePath();
+    Path copy;
+    try {
+      copy = own.resolve(file.name());
+    } catch (InvalidPathException _) {
+      // In the locale C, which containers often have, Java knows only names in ASCII.
+      copy = own.resolve(file.name().replaceAll("[^!-~]", "_"));
+    }
+    Files.copy(file.blob().bytes().stream(), copy);
+    return copy;
+  }
+
+  private static void put(Map<String, String> places, FileEntry file, String text) {
+    if (places.put(file.place(), text) != null) {
+      throw new IllegalArgumentException("two files have the place " + file.place());
+    }
+  }
+
+  /** Copies the body as it is, apart from the nulls at these places, which become these strings. */
+  private static void fill(Content value, Map<String, String> places, OutputStream out)
+      throws IOException {
+    Reader source = new InputStreamReader(value.bytes().stream(), UTF_8);
+    Writer target = new OutputStreamWriter(out, UTF_8);
+    char[] buffer = new char[1_024];
+    long copied = 0;
+    try (JsonParser parser = JsonText.parser(value.bytes(), UTF_8)) {
+      while (value.isJson() && !places.isEmpty() && parser.nextToken() != null) {
+        String text =
+            parser.hasToken(JsonToken.VALUE_NULL)
+                ? places.remove(parser.streamReadContext().pathAsPointer().toString())
+                : null;
+        if (text != null) {
+          for (long start = parser.currentTokenLocation().getCharOffset(); copied < start; ) {
+            int count = source.read(buffer, 0, (int) Math.min(buffer.length, start - copied));
+            target.write(buffer, 0, count);
+            copied += count;
+          }
+          copied += source.skip("null".length());
+          target.write(JsonText.quoted(text));
+        }
+      }
+    } catch (JacksonException notJson) {
+      throw new IllegalArgumentException("a value with files must be JSON", notJson);
+    }
+    if (!places.isEmpty()) {
+      throw new IllegalArgumentException(
+          "the JSON has no null for the file at " + places.keySet().iterator().next());
+    }
+    source.transferTo(target);
+    target.flush();
+  }
+}

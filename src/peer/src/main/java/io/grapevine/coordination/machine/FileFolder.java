@@ -1,0 +1,554 @@
+package io.grapevine.coordination.machine;
+
+import static java.util.Objects.requireNonNullElse;
+
+import io.grapevine.job.Content;
+import io.grapevine.job.JobId;
+import io.grapevine.job.data.Blob;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.os.OperatingSystem;
+import io.grapevine.worker.Assignment;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedMap;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.util.FileSystemUtils;
+import org.springframework.util.function.SingletonSupplier;
+
+/**
+ * The folder in which a peer has its blobs, each under its digest. Safe for use by many threads.
+ *
+ * <pre>
+ * 9f86d081…                  of this peer's own jobs. With SQLite, these are part of the store
+ * cache/REQUESTER/2c26b46b…  that its worker has got from another requester, or has made for it
+ * tmp/                       unfinished blobs and the folders of handlers; emptied at each start
+ * </pre>
+ *
+ * <p>Blobs are written and found through a {@link Scope}, which <em>pins</em> them, and a pinned
+ * blob is deleted only if it is damaged. The scope of an HTTP request is closed by its owner. That
+ * of a job ends a few seconds after the job has left this process. Contents travel through the
+ * cores as plain values, which cannot release anything, so the folder asks its peer which jobs it
+ * still has.
+ *
+ * <p>For example, a worker fetches a video, runs its handler, and sends the result. Both are pinned
+ * until the requester has acknowledged that. They then join the LRU cache, where the next job of
+ * that requester may find them. The requester keeps no cache: without a pin, its blobs are either
+ * the store's, or are deleted.
+ */
+public final class FileFolder implements AutoCloseable {
+  /** Each file counts as at least so many bytes, since it takes a whole block of the disk. */
+  public static final int MIN_FILE_BYTES = 4 << 10;
+
+  /** A job's scope ends once this many consecutive sweeps have found it unused. */
+  static final int IDLE_SWEEPS = 3;
+
+  private static final Executor AFTER_SWEEP_INTERVAL =
+      CompletableFuture.delayedExecutor(2, TimeUnit.SECONDS, Thread::startVirtualThread);
+
+  private static final long MAX_CACHE_BYTES = 10L << 30;
+  private static final int MAX_CACHE_FILES = 50_000;
+
+  /**
+   * Pins take memory. Above this number, only scopes with {@link #FEW_PINS} get more. Uploads stop
+   * at half of it, so that accepted jobs go on.
+   */
+  private static final int MAX_PINS = 300_000;
+
+  private static final int FEW_PINS = 100;
+
+  private static final Pattern BLOB_NAME = Pattern.compile("[0-9a-f]{64}");
+  private static final Logger LOG = LoggerFactory.getLogger(FileFolder.class);
+
+  private final Path root;
+  private final boolean isStore;
+  private final Supplier<DiskRoom> disk;
+  private final DiskGauge gauge;
+  private final List<Predicate<JobId>> peers = new CopyOnWriteArrayList<>();
+  private final AtomicBoolean isSweepScheduled = new AtomicBoolean();
+
+  /** The bytes that each client's requests have written, as long as those last. */
+  private final Map<String, Long> arriving = new ConcurrentHashMap<>();
+
+  // These fields change only under the lock of this folder.
+  private final Map<Object, Pins> pinsByOwner = new ConcurrentHashMap<>();
+  private final Map<Name, Integer> pinCounts = new HashMap<>();
+  private int allPins;
+
+  /** The blobs of own jobs that no row can name yet, and that therefore go with their last pin. */
+  private final Set<Name> scratch = new HashSet<>();
+
+  /** The sizes of the cached blobs without a pin, the least recently used first. */
+  private final SequencedMap<Name, Long> idle = new LinkedHashMap<>();
+
+  private volatile long idleBytes;
+
+  private record Name(Path area, Digest digest) {
+    Path path() {
+      return area.resolve(digest.hex());
+    }
+  }
+
+  /**
+   * @param peer tells the scopes of one job apart
+   */
+  private record JobOwner(JobId job, Path area, @Nullable PeerId peer) {}
+
+  private static final class Pins {
+    final Set<Name> names = new HashSet<>();
+    int idleSweeps;
+  }
+
+  /**
+   * Opens a folder that no other process uses. It is created when it is needed.
+   *
+   * @param isStore whether the blobs of own jobs have to survive a power cut
+   */
+  public FileFolder(Path root, boolean isStore) {
+    this(root, isStore, () -> DiskRoom.of(Files.exists(root) ? root : root.resolveSibling("")));
+  }
+
+  /** A folder whose disk is measured by this probe. */
+  public FileFolder(Path root, boolean isStore, Supplier<DiskRoom> disk) {
+    this.root = root.toAbsolutePath();
+    this.isStore = isStore;
+    this.disk = disk;
+    this.gauge = new DiskGauge(disk);
+    FileSystemUtils.deleteRecursively(root.resolve("tmp").toFile());
+    list(this.root.resolve("cache"))
+        .flatMap(area -> list(area).flatMap(FileFolder::digestOf).map(it -> new Name(area, it)))
+        .map(name -> Map.entry(name.path().toFile().lastModified(), name))
+        .sorted(Map.Entry.comparingByKey())
+        .forEach(found -> addIdle(found.getValue()));
+  }
+
+  private static Stream<Path> list(Path folder) {
+    return Stream.ofNullable(folder.toFile().list()).flatMap(Stream::of).map(folder::resolve);
+  }
+
+  /** The digest in the name of a file; empty if that is no blob. */
+  private static Stream<Digest> digestOf(Path file) {
+    return Stream.of(file.toFile().getName()).filter(BLOB_NAME.asMatchPredicate()).map(Digest::new);
+  }
+
+  public Path root() {
+    return root;
+  }
+
+  /**
+   * The bytes that the files of jobs may still use, if need be by evicting the cache. They are
+   * negative on a full disk. It never waits, so the value may date from the call before.
+   */
+  public long latestRoom() {
+    return gauge.latest().forFiles() + idleBytes;
+  }
+
+  // Scopes
+
+  /** Opens a scope that lasts until it is closed, and may use what this function leaves it. */
+  public Scope open(ToLongFunction<DiskRoom> room) {
+    return new Scope(new Object(), root, room, null);
+  }
+
+  /**
+   * Opens a scope for one request. A client may use no more of the disk than remains free, so that
+   * it cannot crowd out the others.
+   *
+   * @param stored supplies the bytes that the client has in the store and that cannot be deleted
+   *     yet. It is called once at most
+   */
+  public Scope openFor(String client, LongSupplier stored) {
+    Supplier<Long> inStore = SingletonSupplier.of(() -> isStore ? stored.getAsLong() : 0L);
+    return new Scope(
+        new Object(),
+        root,
+        it -> (it.forNewJobs() - inStore.get() - arriving.getOrDefault(client, 0L)) / 2,
+        client);
+  }
+
+  /** The scope of a job of this requester. It needs no closing. */
+  public Scope of(JobId job) {
+    return of(job, null, DiskRoom::forFiles);
+  }
+
+  /** The scope of what one worker has sent for a job of this requester. It needs no closing. */
+  public Scope of(JobId job, @Nullable PeerId worker, ToLongFunction<DiskRoom> room) {
+    return new Scope(new JobOwner(job, root, worker), root, room, null);
+  }
+
+  /**
+   * The scope of an attempt at this worker, which sees only its requester's blobs. It needs no
+   * closing.
+   */
+  public Scope of(Assignment attempt, PeerId self) {
+    Path area =
+        attempt.requester().equals(self)
+            ? root
+            : root.resolve("cache", attempt.requester().toString());
+    return new Scope(
+        new JobOwner(attempt.attempt().job(), area, null), area, DiskRoom::forFiles, null);
+  }
+
+  /**
+   * Adds a peer that uses this folder. No scope of a job ends before the first is added.
+   *
+   * @param hasJob whether the peer may still read the blobs of a job; may block for a moment
+   */
+  public void addPeer(Predicate<JobId> hasJob) {
+    peers.add(hasJob);
+    scheduleSweep();
+  }
+
+  /** Schedules the next sweep if there are files, so a peer with only small jobs never sweeps. */
+  private void scheduleSweep() {
+    if ((idleBytes > 0 || !pinsByOwner.isEmpty())
+        && !peers.isEmpty()
+        && isSweepScheduled.compareAndSet(false, true)) {
+      AFTER_SWEEP_INTERVAL.execute(
+          () -> {
+            try {
+              if (!peers.isEmpty()) {
+                sweep(job -> peers.stream().anyMatch(hasJob -> hasJob.test(job)));
+              }
+            } finally {
+              isSweepScheduled.set(false);
+              scheduleSweep();
+            }
+          });
+    }
+  }
+
+  /** Ends the scopes of the jobs that are gone, and shrinks the cache to its limit. */
+  void sweep(Predicate<JobId> isPresent) {
+    pinsByOwner.forEach(
+        (owner, pins) -> {
+          boolean isUsed = !(owner instanceof JobOwner it) || isPresent.test(it.job());
+          synchronized (this) {
+            pins.idleSweeps = isUsed ? 0 : pins.idleSweeps + 1;
+            if (pins.idleSweeps >= IDLE_SWEEPS) {
+              unpinAll(owner);
+            }
+          }
+        });
+    evictDownTo(Math.min(MAX_CACHE_BYTES, (disk.get().forNewJobs() + idleBytes) / 4));
+  }
+
+  private synchronized Pins pinsOf(Object owner) {
+    Pins pins = pinsByOwner.computeIfAbsent(owner, _ -> new Pins());
+    pins.idleSweeps = 0;
+    scheduleSweep();
+    return pins;
+  }
+
+  private synchronized void addPin(Object owner, Name name) throws DiskFullException {
+    Set<Name> names = pinsOf(owner).names;
+    if (!names.contains(name)) {
+      if (allPins >= (owner instanceof JobOwner ? MAX_PINS : MAX_PINS / 2)
+          && names.size() >= FEW_PINS) {
+        throw new DiskFullException(MIN_FILE_BYTES, new IOException("too many files are in use"));
+      }
+      names.add(name);
+      allPins++;
+      pinCounts.merge(name, 1, Integer::sum);
+      removeIdle(name);
+    }
+  }
+
+  private synchronized void unpinAll(Object owner) {
+    for (Name name : requireNonNullElse(pinsByOwner.remove(owner), new Pins()).names) {
+      allPins--;
+      if (pinCounts.computeIfPresent(name, (_, count) -> count == 1 ? null : count - 1) != null) {
+        continue;
+      }
+      if (scratch.remove(name)) {
+        delete(name);
+      } else if (!name.area().equals(root)) {
+        // The time of the file keeps the order of the cache for the next start.
+        var _ = name.path().toFile().setLastModified(System.currentTimeMillis());
+        addIdle(name);
+      }
+    }
+  }
+
+  // Deleting
+
+  private synchronized void addIdle(Name name) {
+    long size = Math.max(MIN_FILE_BYTES, name.path().toFile().length());
+    idle.put(name, size);
+    idleBytes += size;
+  }
+
+  private synchronized void removeIdle(Name name) {
+    idleBytes -= requireNonNullElse(idle.remove(name), 0L);
+  }
+
+  private synchronized void evictDownTo(long bytes) {
+    while (idleBytes > Math.max(0, bytes) || idle.size() > MAX_CACHE_FILES) {
+      Name oldest = idle.firstEntry().getKey();
+      removeIdle(oldest);
+      delete(oldest);
+    }
+  }
+
+  /** Deletes a blob of this peer's own jobs, unless it is pinned. */
+  public synchronized void deleteUnlessPinned(Digest digest) {
+    if (!isPinned(digest)) {
+      delete(new Name(root, digest));
+    }
+  }
+
+  private synchronized boolean isPinned(Digest digest) {
+    return pinCounts.containsKey(new Name(root, digest));
+  }
+
+  /** The blobs of this peer's own jobs that have no pin. The caller closes the stream. */
+  @SuppressWarnings("StreamResourceLeak")
+  public Stream<Digest> unpinned() {
+    try {
+      return Files.list(root).flatMap(FileFolder::digestOf).filter(it -> !isPinned(it));
+    } catch (IOException _) {
+      return Stream.empty(); // The folder is created for its first blob.
+    }
+  }
+
+  private static void delete(Name name) {
+    try {
+      Files.deleteIfExists(name.path());
+    } catch (IOException failed) {
+      LOG.warn("The file {} cannot be deleted: {}", name.path(), failed.toString());
+    }
+  }
+
+  /** A cleaner of temporary files may have removed a folder, so each use looks for it. */
+  private static Path existing(Path folder) throws IOException {
+    if (!Files.isDirectory(folder)) {
+      PrivateFiles.createDirectories(folder);
+    }
+    return folder;
+  }
+
+  /** Stops the sweeps, so that the next process finds the files of unacknowledged results. */
+  @Override
+  public void close() {
+    peers.clear();
+  }
+
+  /** Writes, finds and pins blobs for one request or job. It costs nothing until it has a file. */
+  public final class Scope implements Blob.Source, AutoCloseable {
+    private final Object owner;
+    private final Path area;
+    private final ToLongFunction<DiskRoom> room;
+    private final @Nullable String client;
+
+    /** Its part of {@link #arriving}. Only the thread of the request uses this. */
+    private long arrived;
+
+    private Scope(Object owner, Path area, ToLongFunction<DiskRoom> room, @Nullable String client) {
+      this.owner = owner;
+      this.area = area;
+      this.room = room;
+      this.client = client;
+    }
+
+    @Override
+    public Bytes open(Digest digest, long size) {
+      return Bytes.of(file(digest, size), size);
+    }
+
+    private BlobFile file(Digest digest, long size) {
+      return new BlobFile(area.resolve(digest.hex()), digest, size);
+    }
+
+    /** Whether the folder has a blob, pinned or not. */
+    public boolean exists(Digest digest, long size) {
+      return file(digest, size).exists();
+    }
+
+    /** Whether this very scope has written or pinned a blob. */
+    public boolean holds(Digest digest, long size) {
+      synchronized (FileFolder.this) {
+        return pinsOf(owner).names.contains(new Name(area, digest)) && exists(digest, size);
+      }
+    }
+
+    /** Pins a blob if the folder has it, and returns whether it has. */
+    public boolean pin(Digest digest, long size) throws DiskFullException {
+      synchronized (FileFolder.this) {
+        boolean exists = exists(digest, size);
+        if (exists) {
+          addPin(owner, new Name(area, digest));
+        }
+        return exists;
+      }
+    }
+
+    /** Pins a blob, and copies it here first if the folder lacks it. */
+    private void add(Blob blob) throws IOException {
+      if (!pin(blob.digest(), blob.size())
+          && !writeFile(blob.bytes().stream()::transferTo).digest().equals(blob.digest())) {
+        throw new IOException("a file has changed while it was copied");
+      }
+    }
+
+    /** Pins or copies all blobs of a content, and returns it as it is in this scope. */
+    public Content add(Content content) throws IOException {
+      for (Iterator<Blob> each = content.blobs().iterator(); each.hasNext(); ) {
+        add(each.next());
+      }
+      return content.withBlobsIn(this);
+    }
+
+    /** Pins or copies blobs, and makes them survive a power cut, so that a row may name them. */
+    public void addDurably(Stream<Blob> blobs) throws IOException {
+      for (Iterator<Blob> each = blobs.iterator(); each.hasNext(); ) {
+        Blob blob = each.next();
+        Name name = new Name(area, blob.digest());
+        add(blob);
+        synchronized (FileFolder.this) {
+          scratch.remove(name);
+        }
+        if (!isOfStore()) {
+          Disk.sync(name.path());
+        }
+      }
+      Disk.sync(existing(area));
+    }
+
+    /** Opens a writer for a blob of any size. */
+    public BlobWriter writer() {
+      return new BlobWriter(this);
+    }
+
+    /** Writes a body, which stays on the heap unless it is large. */
+    public Blob write(Producer bytes) throws IOException {
+      return write(bytes, false);
+    }
+
+    /** Writes a blob into the folder, whatever its size. */
+    public Blob writeFile(Producer bytes) throws IOException {
+      return write(bytes, true);
+    }
+
+    private Blob write(Producer bytes, boolean isFile) throws IOException {
+      BlobWriter writer = writer();
+      try {
+        bytes.writeTo(writer);
+        return isFile ? writer.finishIn(this) : writer.finish();
+      } finally {
+        writer.discard();
+      }
+    }
+
+    /**
+     * Like {@link #write}, but moves a large file here if it has no other name to be changed by.
+     */
+    public Blob adopt(Path file) throws IOException {
+      boolean isMovable =
+          Files.size(file) > Bytes.MAX_PIECE
+              && !OperatingSystem.WINDOWS.isCurrent()
+              && !Files.isSymbolicLink(file)
+              && Files.isWritable(file)
+              && Files.getAttribute(file, "unix:nlink").equals(1);
+      return write(isMovable ? out -> out.adopt(file) : out -> Files.copy(file, out));
+    }
+
+    /** Creates an empty folder, which the caller deletes. After a crash, the next start does. */
+    public Path newFolder() throws IOException {
+      return Files.createDirectory(newDraft());
+    }
+
+    /** Checks that so many more bytes fit, and evicts cached blobs if that helps. */
+    public void requireRoom(long bytes) throws DiskFullException {
+      long free = room.applyAsLong(disk.get());
+      if (bytes > free + idleBytes) {
+        throw new DiskFullException(bytes, null);
+      }
+      if (bytes > free) {
+        evictDownTo(idleBytes - (bytes - free));
+      }
+    }
+
+    /** Accounts for a piece that is about to be written. That also keeps the scope from ending. */
+    void take(long bytes) throws DiskFullException {
+      requireRoom(bytes);
+      var _ = pinsOf(owner);
+      countArriving(Math.max(MIN_FILE_BYTES, bytes));
+    }
+
+    private void countArriving(long bytes) {
+      if (client != null && bytes != 0) {
+        arrived += bytes;
+        arriving.merge(client, bytes, (all, more) -> all + more == 0 ? null : all + more);
+      }
+    }
+
+    Path newDraft() throws IOException {
+      return existing(root.resolve("tmp")).resolve(UUID.randomUUID().toString());
+    }
+
+    private boolean isOfStore() {
+      return isStore && area.equals(root);
+    }
+
+    /**
+     * A mere cache needs no fsync, since its reads are checked. But a row may name the file that is
+     * replaced.
+     */
+    boolean needsSync(Digest digest) {
+      return isOfStore() || Files.exists(new Name(area, digest).path());
+    }
+
+    /** Gives a draft its name. It replaces an earlier file, which might be damaged. */
+    void install(Path draft, Digest digest) throws IOException {
+      Name name = new Name(existing(area), digest);
+      synchronized (FileFolder.this) {
+        boolean isNew = Files.notExists(name.path());
+        addPin(owner, name);
+        Files.move(draft, name.path(), StandardCopyOption.ATOMIC_MOVE);
+        if (isNew && area.equals(root)) {
+          scratch.add(name);
+        }
+      }
+    }
+
+    /** Removes the pins of this scope. */
+    @Override
+    public void close() {
+      countArriving(-arrived);
+      if (pinsByOwner.containsKey(owner)) {
+        unpinAll(owner);
+      }
+    }
+  }
+
+  /** Writes the bytes of a blob. */
+  @FunctionalInterface
+  public interface Producer {
+    void writeTo(BlobWriter out) throws IOException;
+  }
+}

@@ -1,0 +1,210 @@
+package io.grapevine.network;
+
+import static java.util.Objects.requireNonNull;
+
+import io.grapevine.job.Content;
+import io.grapevine.job.PackedContent;
+import io.grapevine.job.data.Blob;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
+import io.grapevine.libp2p.host.ProtocolBinding;
+import io.grapevine.libp2p.host.Stream;
+import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.network.wire.FileRequest;
+import io.grapevine.network.wire.WantedBlob;
+import io.grapevine.network.wire.WireFields;
+import io.grapevine.network.wire.WorkCodec;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Serves the blobs of the payloads and results that this peer sends. The receiver of such a content
+ * gets a {@link Ticket} for it, and can fetch nothing else. {@link Fetch} is the other end, and
+ * {@code files.proto} has the protocol. Safe for use by many threads.
+ */
+final class FileServer {
+  private static final Logger LOG = LoggerFactory.getLogger(FileServer.class);
+
+  /** How long either end of a transfer waits for the other. */
+  static final Duration MAX_STALL = Duration.ofMinutes(1);
+
+  /** A payload waits no longer for the transfer ahead of it, which may take an hour. */
+  private static final Duration MAX_WAIT = Duration.ofSeconds(10);
+
+  private static final Duration WAIT_INTERVAL = Duration.ofMillis(50);
+  private static final int STREAMS_PER_PEER = 256;
+  private static final SecureRandom RANDOM = new SecureRandom();
+
+  private final NetworkContext context;
+  private final Map<Long, Ticket> tickets = new ConcurrentHashMap<>();
+
+  /** The end of the latest transfer to each peer. */
+  private final Map<PeerId, CountDownLatch> latestTransfers = new ConcurrentHashMap<>();
+
+  FileServer(NetworkContext context) {
+    this.context = context;
+  }
+
+  void start() {
+    context
+        .host()
+        .register(new ProtocolBinding(Topics.FILES_PROTOCOL, STREAMS_PER_PEER, this::serve));
+  }
+
+  /** Whether a content is more than a work stream carries. */
+  static boolean needsTicket(Content content) {
+    return !content.files().isEmpty() || content.size() > WorkStream.MAX_CONTENT;
+  }
+
+  /**
+   * Lets a peer fetch the blobs of a content, until the ticket is closed.
+   *
+   * @param whileWaiting present for the payload of a held job. That waits for the transfer ahead of
+   *     it, which is needed sooner, and runs this now and then
+   */
+  Ticket share(PeerId peer, Content content, @Nullable Runnable whileWaiting) {
+    Ticket ticket = new Ticket(peer, content, whileWaiting);
+    tickets.put(ticket.number, ticket);
+    return ticket;
+  }
+
+  /** The content that this peer has sent to itself, which needs no copy. */
+  Content redeemOwn(long number) throws IOException {
+    return find(number, context.host().peerId()).content;
+  }
+
+  private Ticket find(long number, PeerId peer) throws IOException {
+    Ticket ticket = tickets.get(number);
+    if (ticket == null || !ticket.peer.equals(peer)) {
+      throw new IOException("the attempt of this ticket has ended");
+    }
+    return ticket;
+  }
+
+  private void serve(Stream stream) {
+    try {
+      stream.readTimeout(MAX_STALL);
+      stream.writeTimeout(MAX_STALL);
+      FileRequest request =
+          WireFields.read(stream.input(), FileRequest.parser(), WorkCodec.MAX_FRAME);
+      Ticket ticket = find(request.getTicket(), stream.remotePeer());
+      sendInTurn(ticket, ticket.select(request), stream.output());
+      stream.close();
+    } catch (IOException | UncheckedIOException | InterruptedException failure) {
+      LOG.debug("A transfer to {} has ended early: {}", stream.remotePeer(), failure.toString());
+      if (failure instanceof MalformedException) {
+        context.observer().streamMalformed(Topics.FILES_PROTOCOL);
+      }
+      stream.reset();
+    }
+  }
+
+  private void sendInTurn(Ticket ticket, List<Bytes> blobs, OutputStream out)
+      throws IOException, InterruptedException {
+    CountDownLatch own = new CountDownLatch(1);
+    CountDownLatch ahead = latestTransfers.put(ticket.peer, own);
+    try {
+      if (ahead != null && ticket.whileWaiting != null) {
+        for (long left = MAX_WAIT.dividedBy(WAIT_INTERVAL);
+            left > 0 && !ahead.await(WAIT_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+            left--) {
+          ticket.whileWaiting.run();
+        }
+      }
+      for (Bytes blob : blobs) {
+        for (long position = 0; position < blob.size(); ) {
+          var _ = find(ticket.number, ticket.peer);
+          byte[] piece = blob.pieceAt(position);
+          out.write(piece);
+          position += piece.length;
+        }
+      }
+      out.flush();
+    } finally {
+      latestTransfers.remove(ticket.peer, own);
+      own.countDown();
+    }
+  }
+
+  /** The right of one peer to the blobs of one content. */
+  final class Ticket implements AutoCloseable {
+    /** It is never 0, which a message has for no ticket. */
+    final long number = RANDOM.nextLong() | 1;
+
+    private final PeerId peer;
+    private final Content content;
+    private final @Nullable Runnable whileWaiting;
+
+    private Ticket(PeerId peer, Content content, @Nullable Runnable whileWaiting) {
+      this.peer = peer;
+      this.content = content;
+      this.whileWaiting = whileWaiting;
+    }
+
+    /**
+     * Makes the manifest for the work stream. Small files are read for it, so that happens on
+     * another thread.
+     */
+    void pack(Consumer<Bytes> send, Consumer<IOException> fail) {
+      if (peer.equals(context.host().peerId())) {
+        send.accept(Blob.EMPTY.bytes());
+        return;
+      }
+      Thread.ofVirtual()
+          .name("grapevine-manifest")
+          .start(
+              () -> {
+                try {
+                  send.accept(Bytes.wrap(PackedContent.pack(content, WorkStream.MAX_CONTENT)));
+                } catch (UncheckedIOException unreadable) {
+                  fail.accept(requireNonNull(unreadable.getCause()));
+                }
+              });
+    }
+
+    /** The bytes that a request asks for, in its order. */
+    private List<Bytes> select(FileRequest request) throws MalformedException {
+      SequencedMap<Digest, Long> offsets = new LinkedHashMap<>();
+      for (WantedBlob wanted : request.getBlobsList()) {
+        offsets.put(WireFields.digest(wanted.getDigest()), wanted.getOffset());
+      }
+      Map<Digest, Bytes> found = new HashMap<>();
+      PackedContent.allOf(content)
+          .takeWhile(_ -> found.size() < offsets.size())
+          .filter(blob -> offsets.containsKey(blob.digest()))
+          .forEach(blob -> found.put(blob.digest(), blob.bytes()));
+      WireFields.require(found.size() == request.getBlobsCount(), "a blob is not of this content");
+      List<Bytes> rests = new ArrayList<>();
+      for (Map.Entry<Digest, Long> wanted : offsets.entrySet()) {
+        Bytes blob = requireNonNull(found.get(wanted.getKey()));
+        WireFields.require(
+            wanted.getValue() >= 0 && wanted.getValue() <= blob.size(),
+            "a blob has no such offset");
+        rests.add(blob.slice(wanted.getValue(), blob.size()));
+      }
+      return rests;
+    }
+
+    @Override
+    public void close() {
+      tickets.remove(number);
+    }
+  }
+}

@@ -1,0 +1,290 @@
+package io.grapevine.storage.jobs;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grapevine.coordination.JobFiles;
+import io.grapevine.coordination.StoreAccessException;
+import io.grapevine.coordination.StoreFault;
+import io.grapevine.coordination.machine.DiskFullException;
+import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.job.Content;
+import io.grapevine.job.FileEntry;
+import io.grapevine.job.FileList;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.data.Blob;
+import io.grapevine.job.data.Digest;
+import io.grapevine.storage.sql.BlobStore;
+import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.Statements;
+import io.grapevine.storage.sql.Write;
+import io.grapevine.storage.sql.WriteBatch;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.sql.SQLException;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletionException;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.core.RowMapper;
+
+/**
+ * Stores the blobs of jobs, and the rows that say which job uses which. The statements are in
+ * {@code files.sql}. {@link FileRetention} releases them again.
+ */
+final class SqlJobFiles implements JobFiles {
+  private static final int DIGESTS_PER_QUERY = 1_000;
+
+  private final Database database;
+  private final BlobStore blobs;
+  private final Statements sql;
+  private final InstantSource clock;
+
+  // The held bytes by client, and what was charged since the latest count began. Guarded by this.
+  private Map<String, Long> held = new HashMap<>();
+  private final Map<String, Long> charged = new HashMap<>();
+
+  /** What a blob is used as. The list of a parent's children counts as its result. */
+  enum Role {
+    PAYLOAD,
+    RESULT,
+    UPLOAD
+  }
+
+  SqlJobFiles(Database database, InstantSource clock) {
+    this.database = database;
+    this.blobs = database.blobs();
+    this.sql = new Statements(SqlJobFiles.class, "files.sql", database.dialect());
+    this.clock = clock;
+  }
+
+  String sql(String name) {
+    return sql.get(name);
+  }
+
+  <T> List<T> query(String name, RowMapper<T> mapper, Object... values) {
+    return StoreFailures.read(database.reads().sql(sql(name)).params(values).query(mapper)::list);
+  }
+
+  /** See {@link Database#scan}. */
+  <T> List<T> scan(String name, RowMapper<T> mapper, Object... values) {
+    return StoreFailures.read(() -> database.scan(sql(name), mapper, values));
+  }
+
+  // Writing
+
+  /** See {@link JobStore#keep}. */
+  Content keep(JobId job, Content content) {
+    if (!content.hasBlobs()) {
+      return content;
+    }
+    put(job, content.blobs());
+    return content.withBlobsIn(blobs);
+  }
+
+  void put(JobId job, Stream<Blob> all) {
+    try {
+      blobs.put(job, all);
+    } catch (IOException | UncheckedIOException failed) {
+      throw unstorable(failed);
+    } catch (CompletionException failed) {
+      throw StoreFailures.accessException(failed);
+    }
+  }
+
+  private static StoreAccessException unstorable(Exception cause) {
+    return new StoreAccessException(
+        cause instanceof DiskFullException ? StoreFault.FULL : StoreFault.UNAVAILABLE,
+        "a file cannot be stored: " + cause.getMessage(),
+        cause);
+  }
+
+  /** Lets a job use the blobs of a content. The write fails unless the store has them all. */
+  void use(WriteBatch batch, JobSpec job, Role role, @Nullable Content content)
+      throws SQLException {
+    if (content != null && content.hasBlobs()) {
+      use(batch, job, role, content.largeParts().toList(), content.files());
+    }
+  }
+
+  void use(WriteBatch batch, JobSpec job, Role role, List<Blob> parts, FileList files)
+      throws SQLException {
+    insertUses(batch, job, role, parts, files, blob -> blobs.require(batch, blob));
+  }
+
+  /** Like {@link #keep} and {@link #use} for a payload, in a transaction that only inserts rows. */
+  void insert(WriteBatch batch, JobSpec job) throws SQLException {
+    Content payload = job.payload();
+    if (payload.hasBlobs()) {
+      insertUses(
+          batch,
+          job,
+          Role.PAYLOAD,
+          payload.largeParts().toList(),
+          payload.files(),
+          blob -> blobs.insert(batch, job.id(), blob));
+    }
+  }
+
+  /** Makes sure that a blob is in the store when the transaction commits. */
+  @FunctionalInterface
+  private interface Guarantee {
+    void give(Blob blob) throws SQLException, IOException;
+  }
+
+  private void insertUses(
+      WriteBatch batch,
+      JobSpec job,
+      Role role,
+      List<Blob> parts,
+      FileList files,
+      Guarantee guarantee)
+      throws SQLException {
+    Set<Digest> seen = new HashSet<>();
+    try {
+      for (FileEntry file : files) {
+        if (seen.add(file.blob().digest())) {
+          guarantee.give(file.blob());
+          insertUse(batch, job.id(), job.client(), role, file.blob(), file.mediaType());
+        }
+      }
+      for (Blob part : parts) {
+        guarantee.give(part);
+        insertUse(batch, job.id(), job.client(), role, part, null);
+      }
+    } catch (IOException failed) {
+      throw unstorable(failed);
+    }
+  }
+
+  private void insertUse(
+      WriteBatch batch, JobId job, String client, Role role, Blob blob, @Nullable String mediaType)
+      throws SQLException {
+    batch.add(
+        sql("insert_use"),
+        Columns.id(job),
+        blob.digest().toBytes(),
+        role.name(),
+        client,
+        blob.size(),
+        mediaType,
+        Columns.nanos(clock.instant()));
+  }
+
+  /** Lets a job use whatever blobs the result of another one still has. */
+  void shareResult(WriteBatch batch, JobId from, JobId to, Role role) throws SQLException {
+    batch.execute(sql("share_result"), Columns.id(to), role.name(), Columns.id(from));
+  }
+
+  void releaseResult(WriteBatch batch, JobId job) throws SQLException {
+    batch.execute(sql("release_result"), (Object) Columns.id(job));
+  }
+
+  @Override
+  public void upload(String client, Blob blob) {
+    JobId holder = Columns.job(Digest.of(client.getBytes(UTF_8)).toBytes());
+    // The pin has an owner of its own, or each upload would prolong those of all earlier ones.
+    put(new JobId(UUID.randomUUID()), Stream.of(blob));
+    Write write =
+        batch -> {
+          batch.execute(
+              sql("release"), Columns.id(holder), blob.digest().toBytes(), Role.UPLOAD.name());
+          blobs.require(batch, blob);
+          insertUse(batch, holder, client, Role.UPLOAD, blob, null);
+        };
+    StoreFailures.join(database.writer().submit(write));
+  }
+
+  // Reading
+
+  @Override
+  public Optional<Content> ofJob(JobId job, Digest digest) {
+    RowMapper<Content> mapper =
+        (row, _) ->
+            new Content(
+                row.getString("media_type"), blobs.open(digest, row.getLong("size")), digest);
+    return query("file_of_job", mapper, Columns.id(job), digest.toBytes()).stream().findFirst();
+  }
+
+  @Override
+  public Set<Digest> keptBy(JobId job, List<Digest> digests) {
+    return Set.copyOf(
+        query(
+            "kept_by_job",
+            (row, _) -> Columns.digest(row, "digest"),
+            Columns.id(job),
+            database.dialect().anyDigestOf(digests)));
+  }
+
+  @Override
+  public Optional<Blob> ofClient(String client, Digest digest) {
+    return Optional.ofNullable(sizes(client, List.of(digest)).get(digest))
+        .filter(size -> StoreFailures.read(() -> blobs.contains(digest, size)))
+        .map(size -> new Blob(blobs.open(digest, size), digest));
+  }
+
+  /** The sizes of those blobs that a client has. */
+  private Map<Digest, Long> sizes(String client, List<Digest> digests) {
+    Map<Digest, Long> sizes = new HashMap<>();
+    var _ =
+        query(
+            "sizes_for_client",
+            (row, _) ->
+                row.getObject("size") != null
+                    && sizes.put(Columns.digest(row, "digest"), row.getLong("size")) == null,
+            client,
+            database.dialect().anyDigestOf(digests));
+    return sizes;
+  }
+
+  // The quota
+
+  @Override
+  public long newBytes(String client, Stream<Blob> all) {
+    Set<Digest> seen = new HashSet<>();
+    return all.filter(blob -> seen.add(blob.digest()))
+        .gather(Gatherers.windowFixed(DIGESTS_PER_QUERY))
+        .flatMap(
+            some -> {
+              Map<Digest, Long> known = sizes(client, some.stream().map(Blob::digest).toList());
+              return some.stream().filter(blob -> !known.containsKey(blob.digest()));
+            })
+        .mapToLong(blob -> Math.max(FileFolder.MIN_FILE_BYTES, blob.size()))
+        .sum();
+  }
+
+  @Override
+  public synchronized long heldBytes(String client) {
+    return held.getOrDefault(client, 0L);
+  }
+
+  @Override
+  public synchronized long heldBytes() {
+    return held.values().stream().mapToLong(Long::longValue).sum();
+  }
+
+  @Override
+  public synchronized void charge(String client, long bytes) {
+    held.merge(client, bytes, Long::sum);
+    charged.merge(client, bytes, Long::sum);
+  }
+
+  synchronized void countBegins() {
+    charged.clear();
+  }
+
+  /** Takes the held bytes from a count, which may have missed what was charged meanwhile. */
+  synchronized void counted(Map<String, Long> bytes) {
+    held = new HashMap<>(bytes);
+    charged.forEach((client, more) -> held.merge(client, more, Long::sum));
+  }
+}

@@ -1,0 +1,59 @@
+-- The statements of PostgresBlobs. The head of jobs/jobs.sql explains the form of this file.
+
+-- name: in_an_hour
+CAST(extract(epoch FROM clock_timestamp()) * 1000 AS BIGINT) + 3600000
+
+-- name: usable
+complete = 1 AND kept_until >= 0
+
+-- name: lock_present
+-- This lock conflicts only with a deletion. A row whose time another writer is setting is skipped, so no two can deadlock.
+WITH present AS MATERIALIZED (SELECT id, digest FROM blobs WHERE digest ${anyOf} AND ${usable} FOR KEY SHARE),
+free AS MATERIALIZED (SELECT id FROM blobs WHERE id ${in SELECT id FROM present} AND ${usable} FOR NO KEY UPDATE SKIP LOCKED)
+
+-- name: protect
+${lock_present}, changed AS (UPDATE blobs SET kept_until = ${in_an_hour} WHERE id ${in SELECT id FROM free})
+SELECT digest FROM present
+
+-- name: insert_copy
+INSERT INTO blobs (id, digest, size, complete, kept_until) VALUES (?, ?, ?, ?, 0) ON CONFLICT DO NOTHING
+
+-- name: insert_part
+INSERT INTO blob_parts (copy_id, place, checksum, part) VALUES (?, ?, ?, ?) ON CONFLICT DO NOTHING
+
+-- name: extend_copy
+UPDATE blobs SET complete = ?, kept_until = ${in_an_hour} WHERE id = ? AND kept_until >= 0
+
+-- name: require
+-- From now on the row of the job protects the blob.
+${lock_present}, changed AS (UPDATE blobs SET kept_until = 0 WHERE id ${in SELECT id FROM free} AND kept_until > 0)
+SELECT digest FROM present
+
+-- name: find_copy
+SELECT id FROM blobs WHERE digest = ? AND size = ? AND ${usable} LIMIT 1
+
+-- name: read_part
+SELECT id, checksum, coalesce(part, '') AS part FROM (${find_copy}) found LEFT JOIN blob_parts ON copy_id = id AND place = ?
+
+-- name: unused
+(kept_until < 0 OR (kept_until < ${in_an_hour} - 3600000 AND (complete = 0
+  OR (SELECT 1 FROM file_uses WHERE digest = blobs.digest LIMIT 1) IS NULL
+  OR (SELECT 1 FROM blobs other WHERE digest = blobs.digest AND id < blobs.id AND ${usable} LIMIT 1) IS NOT NULL)))
+
+-- name: unused_copies
+SELECT id, size FROM blobs WHERE ${unused} LIMIT 10000
+
+-- name: lock_copy
+SELECT 1 FROM blobs WHERE id = ? ${skipLocked}
+
+-- name: drop_if_unused
+UPDATE blobs SET kept_until = -1 WHERE id = ? AND ${unused}
+
+-- name: drop_copy
+UPDATE blobs SET kept_until = -1 WHERE id = ? AND complete = ?
+
+-- name: delete_parts
+DELETE FROM blob_parts WHERE copy_id = ? AND place < ?
+
+-- name: delete_copy
+DELETE FROM blobs WHERE id = ?

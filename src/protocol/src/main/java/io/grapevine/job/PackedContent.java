@@ -1,0 +1,140 @@
+package io.grapevine.job;
+
+import static java.util.Objects.requireNonNull;
+
+import io.grapevine.job.data.Blob;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
+import java.io.ByteArrayOutputStream;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * A content as a row or a message has it, if it has files or is large. A manifest describes it, and
+ * any of its blobs may follow. The others are found by their digests. Numbers are big-endian:
+ *
+ * <pre>
+ * list:  size (8 bytes), SHA-256 (32)
+ * body:  size (8), SHA-256 (32)
+ * files: sum of their sizes (8)
+ * any number of blobs: size (4), bytes
+ * </pre>
+ */
+public final class PackedContent {
+  private static final int MANIFEST_BYTES = 3 * Long.BYTES + 2 * Digest.SIZE_BYTES;
+
+  private final Map<Digest, Bytes> inline = new LinkedHashMap<>();
+  private final Blob list;
+  private final Blob body;
+  private final long filesSize;
+
+  /**
+   * @throws IllegalArgumentException if the bytes are malformed
+   */
+  public PackedContent(byte[] packed) {
+    try {
+      ByteBuffer in = ByteBuffer.wrap(packed);
+      list = readPart(in, Bytes.MAX_ARRAY);
+      body = readPart(in, FileList.MAX_FILE_SIZE);
+      filesSize = Objects.checkIndex(in.getLong(), FileList.MAX_FILES * FileList.MAX_FILE_SIZE);
+      inline.put(Blob.EMPTY.digest(), Blob.EMPTY.bytes());
+      while (in.hasRemaining()) {
+        byte[] blob = new byte[Objects.checkIndex(in.getInt(), packed.length)];
+        in.get(blob);
+        inline.put(Digest.of(blob), Bytes.wrap(blob));
+      }
+    } catch (BufferUnderflowException | IndexOutOfBoundsException malformed) {
+      throw new IllegalArgumentException("the manifest of a content is malformed", malformed);
+    }
+  }
+
+  private static Blob readPart(ByteBuffer in, long maxSize) {
+    long size = Objects.checkIndex(in.getLong(), maxSize + 1);
+    byte[] digest = new byte[Digest.SIZE_BYTES];
+    in.get(digest);
+    return new Blob(Bytes.absent(size), Digest.ofDigest(digest));
+  }
+
+  /** Packs a content without its {@linkplain Content#blobs blobs}, as a row has it. */
+  public static byte[] pack(Content content) {
+    return pack(content, partsOf(content).filter(it -> !it.bytes().isLarge()), Integer.MAX_VALUE);
+  }
+
+  /**
+   * Packs a content with as much of it as fits into so many bytes.
+   *
+   * @throws UncheckedIOException if one of its blobs cannot be read
+   */
+  public static byte[] pack(Content content, int maxSize) {
+    return pack(
+        content,
+        content.files().text().size() < maxSize ? allOf(content) : partsOf(content),
+        maxSize);
+  }
+
+  /** The list, the body and the files of a content, whatever their sizes. */
+  public static Stream<Blob> allOf(Content content) {
+    return Stream.concat(partsOf(content), content.files().stream().map(FileEntry::blob));
+  }
+
+  private static byte[] pack(Content content, Stream<Blob> candidates, int maxSize) {
+    ByteBuffer manifest = ByteBuffer.allocate(MANIFEST_BYTES);
+    partsOf(content).forEach(part -> manifest.putLong(part.size()).put(part.digest().toBytes()));
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    out.writeBytes(manifest.putLong(content.files().size()).array());
+    Set<Digest> packed = new LinkedHashSet<>(Set.of(Blob.EMPTY.digest()));
+    candidates.forEach(
+        blob -> {
+          if (blob.size() + Integer.BYTES + out.size() <= maxSize && packed.add(blob.digest())) {
+            out.writeBytes(ByteBuffer.allocate(Integer.BYTES).putInt((int) blob.size()).array());
+            out.writeBytes(blob.bytes().array());
+          }
+        });
+    return out.toByteArray();
+  }
+
+  private static Stream<Blob> partsOf(Content content) {
+    return Stream.of(content.files().text(), content.body());
+  }
+
+  /** The sizes and digests of the list and the body. */
+  public Stream<Blob> parts() {
+    return Stream.of(list, body);
+  }
+
+  /** The {@link Content#size} that the manifest claims. */
+  public long size() {
+    return body.size() + filesSize;
+  }
+
+  /** Whether a blob has come with the manifest. */
+  public boolean has(Digest digest, long size) {
+    Bytes bytes = inline.get(digest);
+    return bytes != null && bytes.size() == size;
+  }
+
+  /**
+   * Unpacks the content. A small list or body is read at once, and all else when it is needed.
+   *
+   * @param others has the blobs that have not come with the manifest
+   */
+  public Content unpack(String mediaType, Blob.Source others) {
+    Blob.Source all =
+        (digest, size) ->
+            has(digest, size) ? requireNonNull(inline.get(digest)) : others.open(digest, size);
+    return Content.of(mediaType, load(body, all), new FileList(load(list, all), filesSize, all));
+  }
+
+  private static Blob load(Blob part, Blob.Source source) {
+    Blob found = part.from(source);
+    return found.bytes().isLarge()
+        ? found
+        : new Blob(Bytes.wrap(found.bytes().array()), part.digest());
+  }
+}

@@ -1,0 +1,63 @@
+package io.grapevine.scheduler;
+
+import static io.grapevine.testing.JobSamples.content;
+import static io.grapevine.testing.JobSamples.job;
+import static io.grapevine.testing.JobSamples.peer;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.job.AttemptId;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.JobStatus;
+import io.grapevine.job.Receipt;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
+import io.grapevine.testing.JobSamples;
+import java.time.Duration;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class StalledTreesTest {
+  private final SchedulerFixture fixture = new SchedulerFixture();
+
+  /** Jobs 1 and 2 are siblings, and job 3 is of another tree. */
+  @BeforeEach
+  void start() {
+    fixture.worker(1, 3, Duration.ofDays(1));
+    JobOptions options = JobSamples.OPTIONS.toBuilder().timeout(Duration.ofDays(2)).build();
+    for (int number = 1; number <= 3; number++) {
+      fixture.submit(
+          new JobSpec(
+              job(number), JobSamples.ECHO, content(""), options, job(100 + number / 3), "ada"));
+    }
+    fixture.run(Duration.ofSeconds(1));
+    lacksRoom(1);
+    fixture.run(StalledTrees.PATIENCE);
+  }
+
+  @Test
+  void treeFailsAfterTenMinutesWithoutRoomButNoOtherDoes() {
+    lacksRoom(2);
+    lacksRoom(3);
+
+    assertThat(fixture.outcome(2).orElseThrow().status()).isEqualTo(JobStatus.FAILED);
+    assertThat(fixture.store.get(job(2))).asString().contains(StalledTrees.NO_ROOM.detail());
+    assertThat(fixture.outcome(3)).isEmpty();
+  }
+
+  @Test
+  void resultOfASiblingBeginsTheWaitAnew() {
+    AttemptId attempt = new AttemptId(job(2), 1);
+    Receipt receipt = JobSamples.receipt(attempt, SchedulerFixture.SELF, peer(1), content(""));
+    fixture.news(new AttemptEvent.ResultReceived(attempt, content(""), receipt, Duration.ZERO));
+
+    lacksRoom(1);
+    assertThat(fixture.outcome(1)).isEmpty();
+    fixture.run(StalledTrees.PATIENCE);
+    lacksRoom(1);
+    assertThat(fixture.outcome(1)).isPresent();
+  }
+
+  private void lacksRoom(int number) {
+    fixture.news(new AttemptEvent.ResultAnnounced(new AttemptId(job(number), 1), false, true));
+  }
+}

@@ -1,0 +1,59 @@
+package io.grapevine.rest.model;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.grapevine.coordination.JobFiles;
+import io.grapevine.job.FileEntry;
+import io.grapevine.job.FileList;
+import io.grapevine.job.JobId;
+import io.grapevine.job.data.Digest;
+import io.grapevine.rest.problem.Links;
+import java.util.Set;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.web.util.UriUtils;
+
+/**
+ * A file of a payload or result.
+ *
+ * @param place the JSON pointer of its null; empty if it is the whole value
+ * @param gone present if retention has deleted it
+ */
+@JsonInclude(JsonInclude.Include.NON_NULL)
+public record FileView(
+    String place,
+    String name,
+    String mediaType,
+    long size,
+    String digest,
+    String url,
+    @Nullable Boolean gone) {
+  private static final int FILES_PER_QUERY = 100;
+
+  /** Shows the files of a job's list. The store is asked while the stream is read. */
+  public static Stream<FileView> allOf(JobId job, FileList list, JobFiles store) {
+    String folder = Links.to("/api/v1/jobs/" + job + "/files/");
+    return list.stream()
+        .gather(Gatherers.windowFixed(FILES_PER_QUERY))
+        .flatMap(
+            files -> {
+              Set<Digest> kept =
+                  store.keptBy(job, files.stream().map(it -> it.blob().digest()).toList());
+              return files.stream().map(file -> of(file, folder, kept));
+            });
+  }
+
+  private static FileView of(FileEntry file, String folder, Set<Digest> kept) {
+    Digest digest = file.blob().digest();
+    return new FileView(
+        file.place(),
+        file.name(),
+        file.mediaType(),
+        file.blob().size(),
+        digest.hex(),
+        folder + digest + "?name=" + UriUtils.encode(file.name(), UTF_8),
+        kept.contains(digest) ? null : true);
+  }
+}

@@ -1,0 +1,285 @@
+package io.grapevine.work.http;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+
+import io.grapevine.coordination.FilePlaces;
+import io.grapevine.coordination.machine.BlobWriter;
+import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.job.Content;
+import io.grapevine.job.FileEntry;
+import io.grapevine.job.FileList;
+import io.grapevine.job.ListTypes;
+import io.grapevine.job.data.Blob;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
+import io.grapevine.limits.HeapBudget;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.tomcat.util.http.fileupload.MultipartStream;
+import org.apache.tomcat.util.http.fileupload.ParameterParser;
+import org.apache.tomcat.util.http.fileupload.impl.FileUploadIOException;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.ContentDisposition;
+import org.springframework.http.MediaType;
+import org.springframework.util.Assert;
+import org.springframework.util.StringUtils;
+import org.springframework.web.util.UriUtils;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * Turns the body of an HTTP message into a payload or result. A form (RFC 7578) becomes JSON and a
+ * list of files, and any other body with a file name becomes a lone file. Nothing large is on the
+ * heap. Not thread-safe.
+ *
+ * <p>A <em>flat form</em> begins with the part {@code $}, which is the JSON. Each further part is a
+ * file, and is named after its place, as in {@code pages/0}. Any other form, such as one from curl
+ * or a browser, becomes an object of its {@linkplain Content#FIELDS fields}.
+ */
+public final class FormReader {
+  /**
+   * The part with the JSON of a flat form. With a file name, it is a file that is the whole value.
+   */
+  static final String ROOT = "$";
+
+  /** A part with this header has no bytes, and refers to a file by its SHA-256. */
+  private static final String REFERENCE = "grapevine-digest";
+
+  private static final int BUFFER_SIZE = 64 << 10;
+
+  /** The heap that fields take while they are sorted, as a multiple of their text. */
+  private static final int FIELD_WEIGHT = 8;
+
+  private static final int MAX_TEXT_SIZE = 1 << 20;
+
+  private final FileFolder.Scope scope;
+  private final Function<Digest, Blob> references;
+  private final MultipartStream parts;
+
+  /** The files that parts have referred to. */
+  private final Map<Digest, Bytes> referred = new HashMap<>();
+
+  private int count;
+
+  private record Part(
+      String name,
+      @Nullable String fileName,
+      @Nullable String mediaType,
+      @Nullable String reference) {}
+
+  private FormReader(
+      FileFolder.Scope scope, Function<Digest, Blob> references, MultipartStream parts) {
+    this.scope = scope;
+    this.references = references;
+    this.parts = parts;
+  }
+
+  /**
+   * Reads a body to its end.
+   *
+   * @param disposition the header {@code Content-Disposition}
+   * @param scope takes the blobs
+   * @param references finds a file that a part refers to, or throws
+   * @throws IllegalArgumentException if the form or a header is malformed
+   */
+  public static Content read(
+      String mediaType,
+      @Nullable String disposition,
+      InputStream body,
+      FileFolder.Scope scope,
+      Function<Digest, Blob> references)
+      throws IOException {
+    String fileName =
+        disposition == null || disposition.isBlank()
+            ? null
+            : parseDisposition(disposition).getFilename();
+    if (fileName != null) {
+      return Content.ofFile(fileName, mediaType, scope.write(out -> out.writeAll(body)));
+    }
+    if (!isForm(mediaType)) {
+      return Content.of(mediaType, scope.write(out -> out.writeAll(body)));
+    }
+    ParameterParser parameters = new ParameterParser();
+    parameters.setLowerCaseNames(true);
+    String boundary = parameters.parse(mediaType, ';').get("boundary");
+    Assert.isTrue(boundary != null, "the media type of a form needs a boundary");
+    MultipartStream parts =
+        new MultipartStream(body, requireNonNull(boundary).getBytes(UTF_8), BUFFER_SIZE, null);
+    parts.setHeaderEncoding(UTF_8.name());
+    parts.setPartHeaderSizeMax(16 << 10);
+    try {
+      Content value = new FormReader(scope, references, parts).read();
+      FilePlaces.check(value);
+      return value;
+    } catch (MultipartStream.MalformedStreamException | FileUploadIOException malformed) {
+      throw new IllegalArgumentException(
+          "a part is incomplete, or its headers are too long", malformed);
+    }
+  }
+
+  private static ContentDisposition parseDisposition(String header) {
+    try {
+      return ContentDisposition.parse(header);
+    } catch (IndexOutOfBoundsException unclosedQuote) {
+      throw new IllegalArgumentException("a Content-Disposition is malformed", unclosedQuote);
+    }
+  }
+
+  public static boolean isForm(String mediaType) {
+    return StringUtils.startsWithIgnoreCase(mediaType, MediaType.MULTIPART_FORM_DATA_VALUE);
+  }
+
+  private Content read() throws IOException {
+    Part first = parts.skipPreamble() ? readHeaders() : null;
+    Assert.isTrue(first != null, "a form needs at least one part");
+    BlobWriter lines = scope.writer();
+    FileList.Builder files = new FileList.Builder(lines);
+    try {
+      boolean isFlat = requireNonNull(first).name().equals(ROOT) && first.fileName() == null;
+      String flatType =
+          ListTypes.isChildren(String.valueOf(first.mediaType()))
+              ? ListTypes.CHILDREN
+              : Content.JSON;
+      Blob body = isFlat ? readFlat(files) : readFields(first, files);
+      return Content.of(
+          isFlat ? flatType : Content.FIELDS, body, files.build(lines.finish(), this::open));
+    } finally {
+      lines.discard();
+    }
+  }
+
+  private Bytes open(Digest digest, long size) {
+    return Objects.requireNonNullElseGet(referred.get(digest), () -> scope.open(digest, size));
+  }
+
+  private Blob readFlat(FileList.Builder files) throws IOException {
+    Blob json = scope.write(this::copyPart);
+    for (Part part; (part = next()) != null; ) {
+      String place =
+          part.name().equals(ROOT)
+              ? ""
+              : Stream.of(part.name().split("/", -1))
+                  .map(step -> FileEntry.placeOf(UriUtils.decode(step, UTF_8)))
+                  .collect(Collectors.joining());
+      files.add(readFile(part).at(place));
+    }
+    return json;
+  }
+
+  /**
+   * The values of one name may be anywhere in the form. So the fields are first written down in
+   * their order, and take memory only once the upload is over.
+   */
+  private Blob readFields(Part first, FileList.Builder files) throws IOException {
+    Blob inOrder =
+        scope.write(
+            out -> {
+              for (Part part = first; part != null; part = next()) {
+                out.write(JsonMapper.shared().writeValueAsBytes(readField(part)));
+              }
+            });
+    try (var _ = HeapBudget.PARSING.reserve(FIELD_WEIGHT * inOrder.size())) {
+      Map<String, List<Field>> fields =
+          JsonMapper.shared()
+              .readerFor(Field.class)
+              .<Field>readValues(inOrder.bytes().stream())
+              .readAll()
+              .stream()
+              .collect(Collectors.groupingBy(Field::name, LinkedHashMap::new, Collectors.toList()));
+      Map<String, @Nullable Object> json = new LinkedHashMap<>();
+      for (List<Field> same : fields.values()) {
+        List<@Nullable String> texts = new ArrayList<>();
+        for (Field field : same) {
+          if (field.digest() != null) {
+            String place =
+                FileEntry.placeOf(field.name()) + (same.size() == 1 ? "" : "/" + texts.size());
+            files.add(
+                new FileEntry(
+                    place,
+                    field.text(),
+                    field.mediaType(),
+                    new Blob(Bytes.absent(field.size()), field.digest())));
+          }
+          texts.add(field.digest() == null ? field.text() : null);
+        }
+        json.put(same.getFirst().name(), same.size() == 1 ? texts.getFirst() : texts);
+      }
+      return scope.write(out -> out.write(JsonMapper.shared().writeValueAsBytes(json)));
+    }
+  }
+
+  /**
+   * @param text its value, or the name of its file
+   * @param digest absent unless it is a file
+   */
+  private record Field(
+      String name, String text, String mediaType, long size, @Nullable Digest digest) {}
+
+  private Field readField(Part part) throws IOException {
+    if (part.fileName() == null && part.reference() == null) {
+      Bytes text = scope.write(this::copyPart).bytes();
+      Assert.isTrue(
+          text.size() <= MAX_TEXT_SIZE, "a text has at most 1 MiB; send a larger one as a file");
+      return new Field(part.name(), text.text(), "", 0, null);
+    }
+    FileEntry file = readFile(part);
+    return new Field(
+        part.name(), file.name(), file.mediaType(), file.blob().size(), file.blob().digest());
+  }
+
+  private FileEntry readFile(Part part) throws IOException {
+    Blob blob;
+    if (part.reference() == null) {
+      blob = scope.writeFile(this::copyPart);
+    } else {
+      Assert.isTrue(parts.discardBodyData() == 0, "a part that refers to a file must be empty");
+      blob = references.apply(new Digest(part.reference()));
+      referred.put(blob.digest(), blob.bytes());
+    }
+    return new FileEntry(
+        "",
+        requireNonNullElse(part.fileName(), FileEntry.NAMELESS),
+        requireNonNullElse(part.mediaType(), Content.BINARY),
+        blob);
+  }
+
+  private void copyPart(OutputStream out) throws IOException {
+    // Closing this stream would read the rest of the part, even after a failure.
+    parts.newInputStream().transferTo(out);
+  }
+
+  private @Nullable Part next() throws IOException {
+    return parts.readBoundary() ? readHeaders() : null;
+  }
+
+  private Part readHeaders() throws IOException {
+    Assert.isTrue(count++ <= FileList.MAX_FILES, "a form has at most 100000 files and fields");
+    Map<String, String> headers = new HashMap<>();
+    parts
+        .readHeaders()
+        .lines()
+        .map(line -> line.split(":", 2))
+        .filter(header -> header.length == 2)
+        .forEach(header -> headers.put(header[0].toLowerCase(Locale.ROOT), header[1].strip()));
+    ContentDisposition disposition =
+        parseDisposition(headers.getOrDefault("content-disposition", "form-data"));
+    Assert.isTrue(disposition.getName() != null, "each part of a form needs a name");
+    return new Part(
+        requireNonNull(disposition.getName()),
+        disposition.getFilename(),
+        headers.get("content-type"),
+        headers.get(REFERENCE));
+  }
+}

@@ -1,0 +1,548 @@
+package io.grapevine.rest;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.sun.net.httpserver.HttpServer;
+import io.grapevine.job.Content;
+import io.grapevine.job.ListTypes;
+import io.grapevine.job.data.Digest;
+import io.grapevine.service.GrapevineService;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.boot.SpringApplication;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.http.ContentDisposition;
+import tools.jackson.databind.JsonNode;
+
+/** Forms, uploads and downloads over HTTP, with one real peer. */
+@Tag("slow")
+class FilesTest {
+  private static final String ADA = "ada-0123456789abcdef";
+  private static final String BOB = "bob-0123456789abcdef";
+  private static final String FORM = "multipart/form-data; boundary=AbC";
+  private static final String TYPE = "Content-Type";
+  private static final String DISPOSITION = "Content-Disposition";
+  private static final String LARGE = "0123456789".repeat(30_000);
+  private static final ContractSchemas SCHEMAS = new ContractSchemas(Contract.json("/").toString());
+
+  private static HttpServer endpoint;
+  private static ConfigurableApplicationContext peer;
+
+  /** The type mirror returns its request, and the type form returns its text as a form. */
+  @BeforeAll
+  static void start(@TempDir Path data) throws IOException {
+    endpoint = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    endpoint.createContext(
+        "/",
+        exchange -> {
+          try (exchange) {
+            byte[] body = exchange.getRequestBody().readAllBytes();
+            Stream.of(TYPE, DISPOSITION)
+                .filter(exchange.getRequestHeaders()::containsKey)
+                .forEach(
+                    name ->
+                        exchange
+                            .getResponseHeaders()
+                            .put(name, exchange.getRequestHeaders().get(name)));
+            if (exchange.getRequestURI().getPath().equals("/form")) {
+              exchange.getResponseHeaders().set(TYPE, FORM);
+            }
+            exchange.sendResponseHeaders(200, body.length);
+            exchange.getResponseBody().write(body);
+          }
+        });
+    endpoint.start();
+    String url = "http://127.0.0.1:" + endpoint.getAddress().getPort();
+    Path script =
+        Files.writeString(
+            data.resolve("cat.sh"),
+            """
+            echo "$GRAPEVINE_FILES"
+            grep -o '/[^"]*' | while read -r file; do echo "$file $(cat "$file")"; done
+            """);
+    peer =
+        SpringApplication.run(
+            GrapevineService.class,
+            "--server.port=0",
+            "--grapevine.access.keys.ada.key=" + ADA,
+            "--grapevine.access.keys.ada.right=submit",
+            "--grapevine.access.keys.bob.key=" + BOB,
+            "--grapevine.access.keys.bob.right=submit",
+            "--grapevine.access.key-file=" + data.resolve("access.key"),
+            "--grapevine.identity.key-file=" + data.resolve("peer.key"),
+            "--grapevine.http.endpoints.mirror=" + url,
+            "--grapevine.http.endpoints.form=" + url + "/form",
+            "--grapevine.process.commands.cat.arguments=sh," + script,
+            "--grapevine.jobs.max-client-waiting-size=4MB",
+            "--grapevine.storage.url=jdbc:sqlite:" + data.resolve("store.db"),
+            "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
+            "--grapevine.network.mdns=false",
+            "--grapevine.network.port-mapping=false");
+  }
+
+  @AfterAll
+  static void stop() {
+    peer.close();
+    endpoint.stop(0);
+  }
+
+  @Test
+  void plainFormBecomesAnObjectAndReachesAnEndpointAsAPlainForm() throws Exception {
+    JsonNode job =
+        run(
+            "mirror",
+            form(
+                file("page", "a.txt", "one"),
+                text("width", "6ä"),
+                file("logo", "ü.txt", LARGE),
+                file("page", "a.txt", "")));
+
+    JsonNode result = valueOf(job, "result");
+    assertThat(job.at("/result/mediaType").asString()).isEqualTo(Content.FIELDS);
+    assertThat(result).isEqualTo(valueOf(job, "payload"));
+    assertThat(result.path("json"))
+        .hasToString(quoted("{'page':[null,null],'width':'6ä','logo':null}"));
+    assertThat(result.findValuesAsString("place")).containsExactly("/page/0", "/page/1", "/logo");
+    assertThat(result.findValuesAsString("name")).containsExactly("a.txt", "a.txt", "ü.txt");
+    assertThat(result.findValuesAsString("url"))
+        .map(url -> get(url).body())
+        .containsExactly("one", "", LARGE);
+  }
+
+  @Test
+  void formWithoutFilesIsOnlyItsJson() throws Exception {
+    JsonNode result = run("mirror", form(text("a", "1"), text("b\\\\", "2"))).path("result");
+
+    assertThat(result.path("json")).hasToString(quoted("{'a':'1','b\\\\':'2'}"));
+    assertThat(result.propertyNames()).doesNotContain("files", "gone");
+  }
+
+  @Test
+  void flatFormKeepsItsJsonAndPlacesThroughAnEndpoint() throws Exception {
+    String json = quoted("{'n':1,'a/~ b':[null,null],'$':null,'':null}");
+
+    JsonNode job =
+        run(
+            "mirror",
+            form(
+                text("$", json),
+                file("a%2F~%20b/1", "a", "1"),
+                file("%24", "b", "2"),
+                file("", "c", "3")));
+
+    assertThat(job.at("/result/mediaType").asString()).isEqualTo(Content.JSON);
+    assertThat(job.at("/result/json")).hasToString(json);
+    assertThat(job.findValuesAsString("place")).containsExactly("/a~1~0 b/1", "/$", "/");
+    assertThat(job.at("/result/files")).isEqualTo(valueOf(job, "result").path("files"));
+  }
+
+  @Test
+  void jobShowsAHundredFilesAndItsResultShowsAll() throws Exception {
+    JsonNode job =
+        run(
+            "mirror",
+            form(
+                IntStream.range(0, 101)
+                    .mapToObj(n -> file("a", "n" + n, "x"))
+                    .toArray(String[]::new)));
+
+    assertThat(job.at("/result/files")).hasSize(100);
+    assertThat(valueOf(job, "result").path("files")).hasSize(101);
+  }
+
+  @Test
+  void loneFileKeepsItsNameAndIsNotParsedAsJson() throws Exception {
+    JsonNode job =
+        succeeded(
+            submit(
+                ADA,
+                "mirror",
+                "{broken",
+                TYPE,
+                Content.JSON,
+                DISPOSITION,
+                "attachment; filename*=UTF-8''%E6%97%A5%20a.json"));
+
+    var result = get(pathOf(job) + "/result");
+    assertThat(result.body()).isEqualTo("{broken");
+    assertThat(nameOf(result)).isEqualTo("日 a.json");
+    assertThat(job.findValuesAsString("place")).containsExactly("");
+  }
+
+  static Stream<String> malformedForms() {
+    String file = file("a", "a", "x");
+    String json = text("$", quoted("{'a':null}"));
+    return Stream.of(
+        "",
+        form(),
+        file,
+        file + "--AbC",
+        form("--AbC\r\nContent-Type: text/plain\r\n\r\nnameless\r\n"),
+        form(text("n".repeat(20_000), "x")),
+        form(text("a", "x".repeat((1 << 20) + 1))),
+        form(text("$", "{"), file),
+        form(text("$", quoted("{'a':null} 1")), file),
+        form(text("$", quoted("{'a':'/etc/passwd'}")), file),
+        form(json, file, file),
+        form(json, file("$", "a", "x"), file),
+        form(json, file("%zz", "a", "x")),
+        form(json, part("a", "; filename=a\r\nGrapevine-Digest: ../store.db", "")),
+        form(json, part("a", "; filename=a\r\nGrapevine-Digest: " + digest("x"), "x")),
+        form(json, part("a", "; filename=\"", "x")),
+        form(children("{'files':{'':0}}"), file("0", "a", "x")));
+  }
+
+  @ParameterizedTest(name = "{index}")
+  @MethodSource("malformedForms")
+  void malformedFormIsRefused(String form) throws Exception {
+    answer(submit(ADA, "mirror", form), 400, "Problem");
+  }
+
+  @Test
+  void formWithoutABoundaryIsRefused() throws Exception {
+    answer(
+        submit(ADA, "mirror", form(text("a", "1")), TYPE, "multipart/form-data"), 400, "Problem");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "..%2F..%2Fpeer.key, peer.key",
+    "C%3A%5Cx%5Ca.exe, a.exe",
+    ".., file",
+    "a%0D%0AX%3A%22%00, a__X___"
+  })
+  void hostileNameBecomesABaseName(String encoded, String name) throws Exception {
+    JsonNode job = run("mirror", form(part("a", "; filename*=UTF-8''" + encoded, "x")));
+
+    assertThat(job.at("/result/files/0/name").asString()).isEqualTo(name);
+    assertThat(nameOf(get(pathOf(job) + "/files/" + digest("x") + "?name=" + encoded)))
+        .isEqualTo(name);
+  }
+
+  @Test
+  void idempotencyCoversTheFileAndNotHowItWasSent() throws Exception {
+    String key = "Idempotency-Key";
+    String inline = form(text("$", "null"), file("$", "a.txt", "once"));
+    JsonNode first = succeeded(submit(ADA, "mirror", inline, key, "k"));
+
+    assertThat(
+            List.of(
+                submit(
+                    ADA,
+                    "mirror",
+                    inline.replace("AbC", "other"),
+                    key,
+                    "k",
+                    TYPE,
+                    FORM.replace("AbC", "other")),
+                submit(ADA, "mirror", form(text("$", "null"), reference("$", "once")), key, "k"),
+                submit(
+                    ADA,
+                    "mirror",
+                    "once",
+                    key,
+                    "k",
+                    TYPE,
+                    "text/plain",
+                    DISPOSITION,
+                    "attachment; filename=a.txt")))
+        .map(it -> pathOf(succeeded(it)))
+        .containsOnly(pathOf(first));
+    answer(submit(ADA, "mirror", inline.replace("once", "else"), key, "k"), 409, "Problem");
+    answer(submit(ADA, "mirror", inline.replace("a.txt", "b.txt"), key, "k"), 409, "Problem");
+  }
+
+  @Test
+  void fileOfAnotherClientIsLikeAMissingOne() throws Exception {
+    String form = form(reference("a", "secret"));
+    JsonNode whileMissing = answer(submit(BOB, "mirror", form), 422, "Problem");
+    assertThat(isMissing(ADA, "secret")).isTrue();
+
+    assertThat(upload(ADA, "secret").statusCode()).isEqualTo(204);
+    assertThat(isMissing(ADA, "secret")).isFalse();
+    String link = run("mirror", form).at("/result/files/0/url").asString();
+
+    assertThat(get(link).body()).isEqualTo("secret");
+    assertThat(isMissing(BOB, "secret")).isTrue();
+    assertThat(answer(submit(BOB, "mirror", form), 422, "Problem").path("detail"))
+        .isEqualTo(whileMissing.path("detail"));
+    answer(call(BOB, "GET", link, ""), 404, "Problem");
+    String own = pathOf(succeeded(submit(BOB, "mirror", form(text("a", "1")))));
+    answer(call(BOB, "GET", own + "/files/" + digest("secret"), ""), 410, "Problem");
+    answer(call(BOB, "GET", own + "/files/" + digest("never sent"), ""), 410, "Problem");
+  }
+
+  @Test
+  void wrongDigestIsRefused() throws Exception {
+    answer(call(ADA, "PUT", "files/" + digest("claimed"), "sent"), 400, "Problem");
+    answer(call(ADA, "PUT", "files/abc", "sent"), 400, "Problem");
+    answer(
+        call(ADA, "POST", "files/missing", quoted("{'digests':[null]}"), TYPE, Content.JSON),
+        400,
+        "Problem");
+
+    assertThat(isMissing(ADA, "claimed")).isTrue();
+    assertThat(isMissing(ADA, "sent")).isTrue();
+  }
+
+  @Test
+  void uploadCountsOnceInTheQuota() throws Exception {
+    String first = "1".repeat(3_000_000);
+    String second = "2".repeat(3_000_000);
+
+    assertThat(upload(BOB, first).statusCode()).isEqualTo(204);
+    assertThat(upload(BOB, first).statusCode()).isEqualTo(204);
+    succeeded(submit(BOB, "mirror", form(reference("a", first))));
+    answer(upload(BOB, second), 429, "Problem");
+    answer(submit(BOB, "mirror", form(file("a", "a", second))), 429, "Problem");
+    assertThat(isMissing(BOB, second)).isTrue();
+  }
+
+  @Test
+  void linkServesRangesWithSafeHeaders() throws Exception {
+    String link =
+        run("mirror", form(part("a", "; filename=a.html\r\nContent-Type: text/html", LARGE)))
+            .at("/result/files/0/url")
+            .asString();
+
+    var tail = get(link, "Range", "bytes=-3");
+
+    assertThat(tail.statusCode()).isEqualTo(206);
+    assertThat(tail.body()).isEqualTo("789");
+    assertThat(RestTest.header(tail, DISPOSITION)).startsWith("attachment");
+    assertThat(RestTest.header(tail, "Content-Security-Policy")).contains("sandbox");
+    assertThat(get(link, "If-None-Match", '"' + digest(LARGE) + '"').statusCode()).isEqualTo(304);
+  }
+
+  @Test
+  void batchHasSmallFilesInItsLinesAndNamesTheJobsOfOthers() throws Exception {
+    String form =
+        form(
+            children("{'files':{'':0}}", "{'files':{'':1}}", "{'payload':[null],'files':{'/0':0}}"),
+            file("0", "a.txt", "one"),
+            file("1", "b.txt", LARGE));
+
+    JsonNode batch =
+        answer(call(ADA, "POST", "batches?type=mirror", form, TYPE, FORM), 200, "Batch");
+
+    List<JsonNode> lines = linesOf(batch);
+    assertThat(lines.get(0))
+        .hasToString(quoted("{'item':1,'name':'a.txt','mediaType':'text/plain','base64':'b25l'}"));
+    assertThat(get("jobs/" + lines.get(1).path("job").asString() + "/result").body())
+        .isEqualTo(LARGE);
+    assertThat(lines.get(2).propertyNames()).containsExactly("item", "job");
+  }
+
+  @Test
+  void batchNeedsAListWhoseFilesExist() throws Exception {
+    for (String first :
+        List.of(
+            text("a", "1"),
+            children("{'files':{'':1}}"),
+            children("{'payload':[1],'files':{'/0':0}}"))) {
+      answer(
+          call(ADA, "POST", "batches?type=mirror", form(first, file("0", "a", "x")), TYPE, FORM),
+          400,
+          "Problem");
+    }
+  }
+
+  @Test
+  void childrenOfAFinishedTreeSayThatTheirFilesAreGone() throws Exception {
+    String list =
+        form(
+            children(
+                "{'type':'mirror','files':{'':0}}",
+                "{'type':'mirror','payload':[null],'files':{'/0':0}}"),
+            file("0", "a.txt", "part"));
+    JsonNode tree = succeeded(submit(ADA, "form", list, TYPE, "text/plain"));
+
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(
+            () -> {
+              List<JsonNode> lines = linesOf(tree);
+              assertThat(lines).allMatch(line -> line.has("job"));
+              String lone = "jobs/" + lines.get(0).path("job").asString();
+              assertThat(succeeded(get(lone)).at("/result/gone")).hasToString("true");
+              answer(get(lone + "/payload"), 410, "Problem");
+              answer(get(lone + "/result"), 410, "Problem");
+              JsonNode file =
+                  valueOf(succeeded(get("jobs/" + lines.get(1).path("job").asString())), "result")
+                      .at("/files/0");
+              assertThat(file.path("gone")).hasToString("true");
+              answer(get(file.path("url").asString()), 410, "Problem");
+            });
+    assertThat(tree.findValuesAsString("url"))
+        .map(url -> get(url).body())
+        .containsExactly("part", "part");
+  }
+
+  @Test
+  void endpointCannotObtainAFileByItsDigest() throws Exception {
+    assertThat(upload(ADA, "kept").statusCode()).isEqualTo(204);
+
+    JsonNode job =
+        answer(submit(ADA, "form", form(reference("a", "kept")), TYPE, "text/plain"), 200, "Job");
+
+    assertThat(job.at("/failure/detail").asString()).contains("has to send the bytes");
+  }
+
+  @Test
+  void commandGetsThePathsOfCopiesThatAreDeletedAfterwards() throws Exception {
+    JsonNode job = run("cat", form(file("a", "same.txt", "one"), file("b", "same.txt", "two")));
+
+    List<String> lines = get(pathOf(job) + "/result").body().lines().toList();
+    assertThat(lines).hasSize(3).allMatch(line -> line.startsWith(lines.getFirst()));
+    assertThat(lines.get(1)).endsWith("/same.txt one");
+    assertThat(lines.get(2)).endsWith("/same.txt two");
+    await().until(() -> Files.notExists(Path.of(lines.getFirst())));
+  }
+
+  private static String form(String... parts) {
+    return String.join("", parts) + "--AbC--\r\n";
+  }
+
+  private static String part(String name, String restOfHeaders, String content) {
+    return "--AbC\r\nContent-Disposition: form-data; name=\"%s\"%s\r\n\r\n%s\r\n"
+        .formatted(name, restOfHeaders, content);
+  }
+
+  private static String text(String name, String value) {
+    return part(name, "", value);
+  }
+
+  private static String file(String place, String name, String content) {
+    return part(place, "; filename=\"" + name + "\"\r\nContent-Type: text/plain", content);
+  }
+
+  private static String reference(String place, String content) {
+    return part(
+        place,
+        "; filename=a.txt\r\nContent-Type: text/plain\r\nGrapevine-Digest: " + digest(content),
+        "");
+  }
+
+  private static String children(String... lines) {
+    return part(
+        "$", "\r\nContent-Type: " + ListTypes.CHILDREN, quoted(String.join("\n", lines)) + "\n");
+  }
+
+  private static String quoted(String json) {
+    return json.replace('\'', '"');
+  }
+
+  private static String digest(String content) {
+    return Digest.of(content.getBytes(UTF_8)).hex();
+  }
+
+  private static String pathOf(JsonNode job) {
+    return "jobs/" + job.path("id").asString();
+  }
+
+  private static String nameOf(HttpResponse<String> file) {
+    return String.valueOf(
+        ContentDisposition.parse(RestTest.header(file, DISPOSITION)).getFilename());
+  }
+
+  private static JsonNode valueOf(JsonNode job, String part) throws Exception {
+    var response = get(pathOf(job) + "/" + part);
+    assertThat(RestTest.header(response, TYPE)).isEqualTo("application/vnd.grapevine.files+json");
+    return answer(response, 200, "ValueWithFiles");
+  }
+
+  private static List<JsonNode> linesOf(JsonNode parent) throws Exception {
+    return get("batches/" + parent.path("id").asString() + "/results")
+        .body()
+        .lines()
+        .sorted()
+        .map(RestTest.JSON::readTree)
+        .toList();
+  }
+
+  private static boolean isMissing(String key, String content) throws Exception {
+    String asked = quoted("{'digests':['" + digest(content) + "']}");
+    return !answer(call(key, "POST", "files/missing", asked, TYPE, Content.JSON), 200, "Digests")
+        .path("digests")
+        .isEmpty();
+  }
+
+  /** The media type is the one that curl declares by default. */
+  private static HttpResponse<String> upload(String key, String content) throws Exception {
+    return call(
+        key, "PUT", "files/" + digest(content), content, TYPE, "application/x-www-form-urlencoded");
+  }
+
+  private static JsonNode run(String type, String form) throws Exception {
+    return succeeded(submit(ADA, type, form));
+  }
+
+  private static JsonNode succeeded(HttpResponse<String> response) {
+    JsonNode job = answer(response, 200, "Job");
+    assertThat(job.path("status").asString())
+        .as(job.path("failure").toString())
+        .isEqualTo("SUCCEEDED");
+    return job;
+  }
+
+  private static JsonNode answer(HttpResponse<String> response, int status, String schema) {
+    assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
+    assertThat(SCHEMAS.errors(schema, response.body())).isEmpty();
+    return RestTest.JSON.readTree(response.body());
+  }
+
+  /** The body is a form unless the headers say otherwise. */
+  private static HttpResponse<String> submit(
+      String key, String type, String body, String... headers) throws Exception {
+    return call(
+        key,
+        "POST",
+        "queues/" + type + "/jobs?maxAttempts=1",
+        body,
+        Stream.concat(Stream.of(TYPE, FORM), Stream.of(headers)).toArray(String[]::new));
+  }
+
+  private static HttpResponse<String> get(String path, String... headers) throws Exception {
+    return call(ADA, "GET", path, "", headers);
+  }
+
+  private static HttpResponse<String> call(
+      String key, String method, String path, String body, String... headers) throws Exception {
+    URI api =
+        URI.create(
+            "http://127.0.0.1:"
+                + peer.getEnvironment().getProperty("local.server.port")
+                + "/api/v1/");
+    HttpRequest.Builder request =
+        HttpRequest.newBuilder(api.resolve(path))
+            .timeout(Duration.ofMinutes(1))
+            .headers("Authorization", "Bearer " + key, "Prefer", "wait=30")
+            .method(method, BodyPublishers.ofString(body));
+    for (int index = 0; index < headers.length; index += 2) {
+      request.setHeader(headers[index], headers[index + 1]);
+    }
+    return RestTest.CLIENT.send(request.build(), BodyHandlers.ofString());
+  }
+}

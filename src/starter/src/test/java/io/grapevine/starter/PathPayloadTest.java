@@ -1,0 +1,183 @@
+package io.grapevine.starter;
+
+import static io.grapevine.starter.TestApplications.PATIENCE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.grapevine.client.FanOut;
+import io.grapevine.client.JobClient;
+import io.grapevine.client.JobContext;
+import io.grapevine.client.JobHandler;
+import io.grapevine.client.JobId;
+import io.grapevine.client.JobResult;
+import io.grapevine.job.Content;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Files in the payloads and results of an application. The tests share one application. */
+@Tag("slow")
+class PathPayloadTest {
+  private static final TestApplications APPLICATIONS = new TestApplications();
+  private static JobClient jobs;
+
+  @TempDir private Path folder;
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+  @JsonSubTypes(@JsonSubTypes.Type(Photo.class))
+  sealed interface Attachment {}
+
+  record Photo(Path file) implements Attachment {}
+
+  record Mail(String subject, List<Attachment> attachments, Map<String, Path> named) {}
+
+  record Book(Path cover, List<Path> pages) {}
+
+  static class Application {
+    @JobHandler("shout")
+    Path shout(Path file) throws IOException {
+      return Files.writeString(file, Files.readString(file).toUpperCase(Locale.ROOT));
+    }
+
+    @JobHandler("locate")
+    String locate(Path file) {
+      return file.toString();
+    }
+
+    @JobHandler("forward")
+    Mail forward(Mail mail) {
+      return mail;
+    }
+
+    @JobHandler("split")
+    FanOut split(Book book) {
+      return FanOut.of(book.pages().stream().map(page -> jobs.job("shout", page)).toList())
+          .then(jobs.job("bind", Map.of("cover", book.cover())), "pages");
+    }
+
+    @JobHandler("bind")
+    Path bind(Book book, JobContext job) throws IOException {
+      StringBuilder text = new StringBuilder(Files.readString(book.cover()));
+      for (Path page : book.pages()) {
+        text.append(Files.readString(page));
+      }
+      return Files.writeString(job.folder().resolve("book.txt"), text);
+    }
+  }
+
+  @BeforeAll
+  static void start() {
+    jobs =
+        APPLICATIONS
+            .start(List.of("grapevine.test=true"), Application.class)
+            .getBean(JobClient.class);
+  }
+
+  @AfterAll
+  static void stop() {
+    APPLICATIONS.close();
+  }
+
+  @Test
+  void handlerMayChangeAndReturnItsCopyOfAFile() throws Exception {
+    Path original = Files.writeString(folder.resolve("a.txt"), "a".repeat(300_000));
+
+    JobResult result = run("shout", original);
+
+    assertThat(result.mediaType()).isEqualTo("text/plain");
+    assertThat(result.as(Path.class, folder.resolve("out")))
+        .startsWith(folder.resolve("out"))
+        .hasFileName("a.txt")
+        .hasContent("A".repeat(300_000));
+    assertThat(original).hasContent("a".repeat(300_000));
+  }
+
+  @Test
+  void copyIsDeletedAfterTheAttempt() throws Exception {
+    Path copy = Path.of(run("locate", file("a")).as(String.class));
+
+    assertThat(copy).isAbsolute().hasFileName("a.txt");
+    await().until(() -> Files.notExists(copy));
+  }
+
+  @Test
+  void rawBodyBecomesAFileIfAPathIsWanted() throws Exception {
+    assertThat(run("shout", Content.of("text/plain", "a".getBytes(UTF_8))).as(Path.class))
+        .hasContent("A");
+  }
+
+  @Test
+  void filesTravelInRecordsListsMapsAndPolymorphicTypes() throws Exception {
+    String subject = "Grüße 🍇".repeat(2_000);
+    Mail sent =
+        new Mail(
+            subject, List.of(new Photo(file("a")), new Photo(file(""))), Map.of("x/~y", file("b")));
+
+    Mail received = run("forward", sent).as(Mail.class);
+
+    assertThat(received.subject()).isEqualTo(subject);
+    assertThat(received.attachments())
+        .map(it -> Files.readString(((Photo) it).file()))
+        .containsExactly("a", "");
+    assertThat(received.named().get("x/~y"))
+        .hasFileName("b.txt")
+        .hasContent("b")
+        .isNotEqualTo(file("b"));
+  }
+
+  @Test
+  void fanOutPassesFilesToItsChildrenAndItsLastStep() throws Exception {
+    Book book = new Book(file("c"), List.of(file("a"), file("b"), file("a")));
+
+    assertThat(run("split", book).as(Path.class)).hasFileName("book.txt").hasContent("cABA");
+  }
+
+  @Test
+  void batchHasFilesAsItemsAndResults() throws Exception {
+    JobId batch = jobs.batch("shout", List.of(file("a"), file("b"), file("a"))).submit();
+    jobs.await(batch, PATIENCE);
+
+    assertThat(jobs.items(batch))
+        .map(it -> Files.readString(it.as(Path.class)))
+        .containsExactly("A", "B", "A");
+  }
+
+  @Test
+  void textNeverBecomesAPath() throws Exception {
+    String secret = file("secret").toString();
+    String refusal = "never the name of one";
+
+    assertThatThrownBy(() -> run("shout", secret)).hasMessageContaining(refusal);
+    assertThatThrownBy(() -> run("bind", Map.of("cover", file("a"), "pages", List.of(secret))))
+        .hasMessageContaining(refusal);
+    assertThatThrownBy(() -> run("echo", secret).as(Path.class)).hasMessageContaining(refusal);
+  }
+
+  @Test
+  void missingFileAndFolderAreRefusedAtTheSubmission() {
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> jobs.submit("shout", folder.resolve("none")));
+    assertThatIllegalArgumentException().isThrownBy(() -> jobs.submit("shout", folder));
+  }
+
+  private Path file(String text) throws IOException {
+    return Files.writeString(folder.resolve(text + ".txt"), text);
+  }
+
+  private static JobResult run(String type, Object payload) throws Exception {
+    return jobs.await(jobs.job(type, payload).maxAttempts(1).submit(), PATIENCE);
+  }
+}
