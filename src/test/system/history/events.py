@@ -98,6 +98,15 @@ class History:
         """The payload that the endpoint has seen for this job or one that it retries. It is empty if none has run."""
         return next((self.runs[one][0]["payload"] for one in self.lineage(job_id) if one in self.runs), {})
 
+    def family(self, job_id):
+        """A parent's children. A retry without a run adopts earlier successes, which name their old parent."""
+        own, earlier = self.children.get(job_id, []), self.jobs[job_id].get("retryOf")
+        if earlier not in self.jobs or job_id in self.runs:
+            return own
+        last_step = (self.jobs[earlier]["children"] or {}).get("lastStep")
+        adoptable = [child for child in self.family(earlier) if child != last_step]
+        return own + [child for child in adoptable if self.jobs[child]["status"] == "SUCCEEDED"]
+
     def entries(self, job_id):
         """The list of children that a run has returned, if any. The retry of a parent reuses it without a run."""
         has_answered = any(run["status"] == 200 for one in self.lineage(job_id) for run in self.runs.get(one, []))

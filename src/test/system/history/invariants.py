@@ -239,7 +239,7 @@ def families(history):
     """Yields each job that has returned a list, with the ids of its ordinary children and of its last steps."""
     for job_id, job in history.jobs.items():
         if history.entries(job_id):
-            children, named = history.children.get(job_id, []), (job["children"] or {}).get("lastStep")
+            children, named = history.family(job_id), (job["children"] or {}).get("lastStep")
             steps = [one for one in children if one == named or "results" in history.payload(one)]
             yield job_id, [one for one in children if one not in steps], steps
 
@@ -278,9 +278,9 @@ def check_last_step(history):
 def may_be_released(history, download):
     """A child that has succeeded needs its payload no more, nor its result once its parent has succeeded too."""
     job = history.jobs[download["job"]]
-    parent = history.jobs.get(job["parent"])
-    return (
-        parent and job["status"] == "SUCCEEDED" and (download["part"] == "payload" or parent["status"] == "SUCCEEDED")
+    parents = [history.jobs[one] for one in history.jobs if download["job"] in history.family(one)]
+    return job["status"] == "SUCCEEDED" and any(
+        download["part"] == "payload" or parent["status"] == "SUCCEEDED" for parent in parents
     )
 
 
