@@ -441,6 +441,7 @@ paths:
       description: >-
         Retries the oldest jobs that match and have no retry yet, each as retryJob does. If the answer has a nextCursor,
         call again with it for newer ones. The cursor leaves out jobs that were submitted after the first call. A body is refused.
+        Children are retried only with their parent.
       security: [{key: [submit]}]
       parameters:
         - name: status
@@ -489,7 +490,9 @@ paths:
       tags: [jobs]
       summary: Cancel the unfinished jobs that match a filter
       description: >-
-        Cancels the newest jobs that match, but no batches. At least one filter must be given. If the answer has a nextCursor, call again
+        Cancels the newest jobs that match, but no batches. Filters never match children, unless they name a worker. So a
+        type that only children have matches nothing; cancel their parent instead.
+        At least one filter must be given. If the answer has a nextCursor, call again
         with it for older ones. A body is refused.
       security: [{key: [submit]}]
       parameters:
@@ -533,7 +536,8 @@ paths:
       tags: [jobs]
       summary: Delete the finished jobs that match a filter
       description: >-
-        Deletes the newest jobs that match, each as deleteJob does. At least one filter must be given. If the answer has
+        Deletes the newest jobs that match, each as deleteJob does. Children are deleted only with their parent.
+        At least one filter must be given. If the answer has
         a nextCursor, call again with it for older ones. A body is refused.
       security: [{key: [submit]}]
       parameters:
@@ -2451,7 +2455,10 @@ components:
         stackTrace:
           type: [string, "null"]
           description: The trace of what the handler has thrown, or null. Beyond 8 000 characters, its middle is left out.
-      required: [award, awardedAt, contact, silentSince, detail, end, endedAt, number, progress, stackTrace, startedAt, worker, workerName]
+        codeVersion:
+          type: [string, "null"]
+          description: The version of the code that ran it. Null before its end, and if the worker has named none.
+      required: [award, awardedAt, codeVersion, contact, silentSince, detail, end, endedAt, number, progress, stackTrace, startedAt, worker, workerName]
 
     Batch:
       type: object
@@ -2689,7 +2696,24 @@ components:
           type: [string, "null"]
           format: uuid
           description: The job that gets the results of the children, once it exists.
-      required: [failed, lastStep, running, succeeded, total]
+        codeVersions:
+          type: object
+          description: >-
+            For each work type, how many children have ended with each version of the code. This includes the last step, but
+            no grandchildren. At most 32 pairs of a type and a version are counted.
+          additionalProperties: {type: object, additionalProperties: {type: integer, format: int32}}
+          example: {stamp: {v1: 8, v2: 4}}
+      required: [codeVersions, failed, lastStep, running, succeeded, total]
+    Part:
+      type: object
+      description: What tells a child from its siblings.
+      properties:
+        number: {type: integer, format: int32, description: "Its place in its parent's list, counted from 1. A last step comes after all others."}
+        files:
+          type: array
+          description: The names of the first five files of its payload. It is empty if the list of files is very long.
+          items: {type: string}
+      required: [files, number]
 
     EventPage:
       type: object
@@ -2719,6 +2743,15 @@ components:
           description: >-
             Whether the same request may succeed if it is submitted again. False if it would fail again, if the client
             cancelled it, and if it may run only once and may have run.
+        job:
+          type: string
+          format: uuid
+          description: >-
+            The child or last step, at any depth, whose failure has failed this parent. The detail then names that part and
+            its machine. Absent in lists, and for any other failure.
+        stackTrace:
+          type: string
+          description: The latest stack trace of that part. Absent if it has none.
       required: [code, detail, retryable]
 
     Fault:
@@ -2926,6 +2959,9 @@ components:
           type: [string, "null"]
           format: uuid
           description: The job or batch whose child this job is.
+        part:
+          anyOf: [{$ref: "#/components/schemas/Part"}, {type: "null"}]
+          description: Null unless the job is a child.
         children:
           description: Null unless the job has children. The filter parent of listJobs lists them.
           anyOf:
@@ -2946,7 +2982,7 @@ components:
           example: gpu-box is busy until about 14:05 CET. 3 such jobs wait.
         progress:
           anyOf: [{$ref: "#/components/schemas/Progress"}, {type: "null"}]
-          description: Progress of the latest attempt; null if none runs.
+          description: Progress of the latest attempt, or of an unfinished parent, which stays below 100 percent. Otherwise null.
         attempts:
           type: array
           description: Attempts in the order of their start.
@@ -2980,7 +3016,7 @@ components:
       required:
         [after, attemptTimeout, attempts, backoff, bids, callback, callbackStatus, children, concurrencyKey, concurrencyLimit,
         delivery, error, failure, finishedAt, preferredWorker, id, labels, maxAttempts, nextAttemptAt, outcomeOnly, parent,
-        policy, priority, progress, queuedFor, readers, refusals, requester, requesterName, requirements, result, retrying,
+        part, policy, priority, progress, queuedFor, readers, refusals, requester, requesterName, requirements, result, retrying,
         retriedBy, retryOf, runAt, status, submittedAt, submitter, timeout, type, waitsFor, worker, workerName, workers]
 
     JobEvent:
@@ -3891,10 +3927,11 @@ components:
       type: object
       description: A payload or result that is JSON with files.
       properties:
+        mediaType: {type: string, description: The media type of the value itself., example: application/json}
         json:
           description: The value, with null in the place of each file.
         files: {type: array, items: {$ref: "#/components/schemas/JobFile"}}
-      required: [files, json]
+      required: [files, json, mediaType]
 
     JobFile:
       type: object
@@ -4086,6 +4123,14 @@ components:
           description: >-
             The work types that it keeps failing while other workers do them well. The peer that answers gives it only a
             rare trial job of those, until one succeeds.
+        codeVersion:
+          type: [string, "null"]
+          description: >-
+            The version of its owner's code, or null. It is the attribute code-version, which for Python tasks is by default
+            a hash of the project's sources.
+        reloadFailure:
+          type: [string, "null"]
+          description: Why its latest reload has failed, so that it still runs older code. Otherwise null.
         attributes:
           type: object
           additionalProperties: {type: string}
@@ -4113,7 +4158,7 @@ components:
         reach:
           anyOf: [{$ref: "#/components/schemas/Reach"}, {type: "null"}]
           description: Null for a peer that was never dialled from here, and for this peer while it cannot tell.
-      required: [attributes, capabilities, failing, lastSeen, load, name, obstacles, peerId, reach, self, version, workTypes]
+      required: [attributes, capabilities, codeVersion, failing, lastSeen, load, name, obstacles, peerId, reach, reloadFailure, self, version, workTypes]
 
     FailingType:
       type: object

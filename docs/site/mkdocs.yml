@@ -61,6 +61,7 @@ nav:
           - guides/queues.md
           - guides/files.md
           - guides/splitting.md
+          - guides/debugging.md
           - guides/batches.md
           - guides/callbacks.md
           - guides/choosing-a-worker.md

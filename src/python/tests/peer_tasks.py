@@ -38,6 +38,8 @@ def wait(port: int) -> str:
 
 @task(attempt_timeout="30m", max_attempts=5)
 def read_page(page: Path, lang: str = "eng") -> str:
+    if not page.stat().st_size:
+        raise BadInput("empty")
     return f"{page.read_text()} {page.suffix} {lang}"
 
 
@@ -49,6 +51,8 @@ def spread(values: list[Any]) -> list[Any]:
 
 @task
 def bind(texts: list[str], cover: Path | None = None, glue: str = "+") -> str:
+    if cover and not cover.stat().st_size:
+        raise BadInput(f"{cover.name} is empty")
     return glue.join([cover.read_text(), *texts] if cover else texts)
 
 
@@ -60,3 +64,18 @@ def scan(pages: list[Path], cover: Path | None = None) -> str:
 @task
 def invert_all(numbers: list[float]) -> list[float]:
     return fan_out(invert.options(max_attempts=1).job(number) for number in numbers)
+
+
+@task
+def store(data: Any = "nothing", table: str = "imports") -> dict[str, Any]:
+    return {"data": data, "table": table}
+
+
+@task
+def store_all(values: list[Any]) -> dict[str, Any]:
+    return fan_out(map(mirror.job, values), store, table="all")
+
+
+@task
+def trace(depth: int) -> str:
+    return fan_out([trace.job(depth - 1)], bind) if depth else job.traceparent

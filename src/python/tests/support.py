@@ -16,6 +16,7 @@ from typing import Any
 import httpx
 
 from grapevine import Client
+from grapevine._pool import _START
 from grapevine._transport import complete
 
 TESTS = Path(__file__).parent
@@ -117,11 +118,12 @@ class Supervisor(Program):
         self.file = folder / "tasks.py"
         self.file.write_text(source)
         self.http = httpx.Client(timeout=PATIENCE, trust_env=False, verify=False)
-        command = [sys.executable, "-m", "grapevine._supervisor", str(self.file), *arguments]
+        command = [sys.executable, "-c", _START.replace("_slot", "_supervisor"), str(self.file), *arguments]
         super().__init__(command, folder, TMPDIR=str(folder), **variables)
 
     def connect(self) -> "Supervisor":
         ready = json.loads(self.expect('{"port"'))
+        self.version = ready["version"]
         self.tasks = {task["name"]: task for task in ready["tasks"]}
         self.http.base_url = f"http://127.0.0.1:{ready['port']}"
         self.http.headers.update(

@@ -1,12 +1,16 @@
 """Tests of `fan_out`. mypy checks each `assert_type` and `ignore`."""
 
+import asyncio
+import os
 from pathlib import Path
 from typing import Any
+from unittest.mock import ANY
 
 import pytest
 from typing_extensions import assert_type
 
 from grapevine import Child, Client, JobFailed, _async_client, fan_out, task
+from grapevine import job as running
 from peer_tasks import bind, invert, invert_all, mirror, scan, spread
 from support import PATIENCE, api
 
@@ -36,13 +40,18 @@ def test_children_are_listed_over_several_pages_the_newest_first(
     last, *pages = job.children()
     assert [either.job(it["id"]).result()[0] for it in pages] == list("543210")
     assert all(it["parent"] == job.id and it["workerName"] for it in (last, *pages))
-    assert job.state()["children"] == dict(total=6, running=0, succeeded=6, failed=0, lastStep=last["id"])
+    assert job.state()["children"] == dict(
+        total=6, running=0, succeeded=6, failed=0, lastStep=last["id"], codeVersions=ANY
+    )
     assert (last["children"], list(either.job(last["id"]).children())) == (None, [])
 
 
 def test_parent_fails_with_the_error_of_its_child(either: Client) -> None:
-    with pytest.raises(JobFailed, match="^ZeroDivisionError"):
+    with pytest.raises(JobFailed, match="^ZeroDivisionError") as failed:
         either.submit(invert_all.name, [1, 0]).result(PATIENCE)
+    assert "return 1 / number" in failed.value.trace
+    part = either.job(failed.value.failed_job).state()
+    assert (part["type"], part["status"]) == ("invert", "FAILED")
 
 
 def test_retry_reuses_the_successes_and_gives_the_others_its_options(client: Client) -> None:
@@ -85,3 +94,63 @@ def test_wrong_calls_are_refused() -> None:
 def test_fan_out_within_another_value_fails_the_job(inline: list[Any]) -> None:
     with pytest.raises(JobFailed, match="returned as it is"):
         task(name="wrap")(lambda: [fan_out([])]).submit().result()
+
+
+@pytest.mark.parametrize("body", [lambda: fan_out([]) and "done", lambda: [fan_out([]), fan_out([])][1]])
+def test_fan_out_that_is_dropped_fails_the_job(inline: list[Any], body: Any) -> None:
+    with pytest.raises(JobFailed, match="children never run"):
+        task(name="drop")(body).submit().result()
+
+
+@pytest.mark.parametrize("is_old", [False, True])
+def test_file_that_is_overwritten_for_the_next_child_fails_the_job(inline: list[Any], is_old: bool) -> None:
+    @task
+    def split() -> list[Any]:
+        (scratch := running.folder / "chunk").write_text("a")
+        os.utime(scratch, (1, 1) if is_old else None)
+        first = mirror.job([scratch])
+        scratch.write_text("b")
+        return fan_out([first, mirror.job([scratch])])
+
+    with pytest.raises(JobFailed, match="chunk has changed"):
+        split.submit().result()
+    with pytest.raises(ValueError, match="chunk has changed"):
+        split()
+
+
+@pytest.mark.parametrize("options", [{"priority": "HIGH"}, {"labels": {"a": "b"}}], ids=repr)
+@pytest.mark.parametrize("is_last", [False, True])
+def test_child_may_declare_only_the_priority_and_labels_of_its_parent(
+    inline: list[Any], options: Any, is_last: bool
+) -> None:
+    part = task(name="part", **options)(lambda value: 1)
+
+    def parent() -> Any:
+        return fan_out([], part) if is_last else fan_out([part.job(0)])
+
+    with pytest.raises(JobFailed, match=f"A child cannot have {min(options)}"):
+        task(parent).submit().result()
+    assert task(**options)(parent).submit().result() == parent()
+
+
+def test_async_tree_can_be_called_directly(inline: list[Any]) -> None:
+    @task
+    async def total(numbers: list[int]) -> int:
+        return sum(numbers)
+
+    @task
+    async def leaves(depth: int) -> int:
+        return fan_out([leaves.job(depth - 1)] * 2, total) if depth else 1
+
+    assert asyncio.run(leaves(2)) == leaves.submit(2).result() == 4
+
+
+def test_children_of_a_direct_call_have_their_own_folders_and_arguments(inline: list[Any]) -> None:
+    @task
+    def write(words: list[str]) -> Path:
+        (file := running.folder / "out").write_text("".join(words))
+        return file
+
+    first = write.job(words := ["a"])
+    words.append("b")
+    assert [it.read_text() for it in fan_out([first, write.job(words)])] == ["a", "ab"]

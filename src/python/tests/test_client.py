@@ -19,7 +19,7 @@ import pytest
 
 from grapevine import AsyncClient, Client, GrapevineError, JobFailed, _async_client
 from grapevine._forms import JSON, Body
-from peer_tasks import mirror, read_page
+from peer_tasks import mirror, read_page, store, store_all
 from support import PATIENCE, TESTS, Gate, api, connections_of
 
 
@@ -245,10 +245,7 @@ def test_form_from_curl_runs_with_the_defaults_of_its_queue(client: Client, page
 
 
 def test_pipe_passes_forms_and_suffixes_on(client: Client, page: Path) -> None:
-    assert (
-        client.submit("mirror", {"page": page, "lang": "fra"}).pipe("read-page").result(PATIENCE)
-        == "text .webp fra"
-    )
+    assert mirror.submit([page]).pipe("scan").result(PATIENCE) == "text .webp deu"
     assert client.submit("mirror", {"value": page}).pipe("read-page").result(PATIENCE) == "text .webp eng"
 
 
@@ -367,3 +364,43 @@ def test_timeout_of_a_wait_extends_the_retries(client: Client, monkeypatch: pyte
     with pytest.raises(GrapevineError, match="cannot be reached"):
         job.result()
     assert job.result(PATIENCE) == 1
+
+
+@pytest.mark.parametrize("value", [None, {}, {"data": 1, "table": "users"}, {"data": b"file"}], ids=repr)
+def test_piped_result_and_mapped_item_are_the_first_argument(either: Client, value: Any) -> None:
+    assert mirror.submit(value).pipe(store).result(PATIENCE) == store(value)
+    assert list(either.map(store, [value])) == [store(value)]
+
+
+def test_piped_file_is_the_first_argument_even_without_an_annotation(either: Client, tmp_path: Path) -> None:
+    (file := tmp_path / "a.txt").write_text('{"data": 1}')
+    job = mirror.submit(file).pipe(store)
+    assert job.result(PATIENCE)["data"].read_text() == file.read_text()
+
+
+def test_piped_result_of_a_tree_is_the_first_argument(either: Client) -> None:
+    assert store_all.submit([1]).pipe(store).result(PATIENCE) == store(store_all([1]))
+
+
+def test_piped_result_stays_the_first_argument_in_a_retry(client: Client) -> None:
+    job = mirror.submit({"texts": ["a"]}).pipe("bind", max_attempts=1)
+    with pytest.raises(JobFailed, match="texts: .* valid"):
+        job.result(PATIENCE)
+    retry = api(client, "POST", f"jobs/{job.id}/retry").json()["id"]
+    with pytest.raises(JobFailed, match="texts: .* valid"):
+        client.job(retry).result(PATIENCE)
+
+
+def test_labels_add_up_and_the_key_of_a_task_is_kept(client: Client) -> None:
+    task = mirror.options(labels={"a": "1"}).options(labels={"b": "2"}, idempotency_key="of-task")
+    first, second = (client.submit(task, 1, labels={"c": "3"}) for _ in range(2))
+    assert (first.id, first.state()["labels"]) == (second.id, {"a": "1", "b": "2", "c": "3"})
+
+
+@pytest.mark.parametrize("depth", [0, 1])
+def test_task_and_its_child_get_the_trace_of_their_submitter(client: Client, depth: int) -> None:
+    trace = f"00-{'ab' * 16}-{'cd' * 8}-01"
+    body = Body(JSON, [b'{"type": "trace", "payload": %d}' % depth])
+    id = api(client, "POST", "jobs", body=body, headers={"traceparent": trace}).json()["id"]
+    assert client.job(id).result(PATIENCE) == trace
+    assert client.submit("trace", depth).result(PATIENCE) == ""

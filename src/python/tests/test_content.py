@@ -479,7 +479,8 @@ def test_files_of_a_result_outlive_the_job_and_can_be_piped(tmp_path: Path) -> N
     pages = split.submit("a b").result(folder=tmp_path)
     assert (join(pages), sorted(tmp_path.glob("*/*/*"))) == ("a+b", pages)
     assert split.submit("a b").pipe("join").result() == "a+b"
-    assert mirror_of(Any).submit({"pages": pages, "glue": "-"}).pipe("join").result() == "a-b"
+    with pytest.raises(JobFailed, match="^pages: .* valid list"):
+        mirror_of(Any).submit({"pages": pages, "glue": "-"}).pipe("join").result()
 
 
 def test_optional_dict_stays_one_argument_when_its_task_gains_a_parameter(tmp_path: Path) -> None:
@@ -497,3 +498,30 @@ def test_open_file_has_the_same_content_each_time_that_it_is_sent() -> None:
 def test_folder_of_a_direct_call_ends_with_the_process() -> None:
     code = "from grapevine import job; (job.folder / 'a').touch(); print(job.folder, end='')"
     assert not Path(subprocess.check_output([sys.executable, "-c", code], text=True)).exists()
+
+
+def test_open_file_at_its_end_is_refused_unless_it_is_empty() -> None:
+    file = io.BytesIO()
+    assert mirror_of(bytes).submit(file).result() == b""
+    file.write(b"report")
+    with pytest.raises(ValueError, match="at its end"):
+        mirror_of(Any).submit([file])
+    with pytest.raises(JobFailed, match="at its end"):
+        task(name="report")(lambda: file).submit().result()
+
+
+def test_keyword_cannot_replace_a_positional_argument() -> None:
+    with pytest.raises(TypeError, match="also a parameter"):
+        function_of("a, /, **more").payload(1, a=2)
+
+
+def test_piped_json_is_the_content_of_a_file_parameter_and_needs_a_parameter() -> None:
+    @task
+    def store(data: bytes, table: str = "imports") -> str:
+        return f"{table} {data.decode()}"
+
+    source = mirror_of(Any).submit({"data": "a", "table": "b"})
+    assert source.pipe(store).result() == 'imports {"data":"a","table":"b"}'
+    with pytest.raises(JobFailed, match="no parameter"):
+        source.pipe(task(name="ping")(lambda: "pong")).result()
+    assert mirror_of(Any).submit(None).pipe("ping").result() == "pong"

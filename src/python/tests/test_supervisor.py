@@ -425,7 +425,10 @@ def test_reload_gives_new_jobs_to_new_code_while_old_ones_finish(start: Start, g
 
 def test_failed_reload_keeps_the_old_code(start: Start) -> None:
     supervisor = start(SCRIPT).connect()
-    supervisor.reload("def (")
+    supervisor.reload("raise OSError('password')")
+    news = json.loads(supervisor.expect('"failure"'))
+    assert news["version"] == supervisor.version
+    assert "OSError" in news["failure"] and "password" not in news["failure"]
     supervisor.expect("The old code keeps running")
     supervisor.reload(SCRIPT.replace("def script", "def renamed"))
     supervisor.expect("needs a restart")
@@ -591,3 +594,37 @@ def test_slot_that_cannot_start_leaks_no_descriptor(monkeypatch: pytest.MonkeyPa
     with pytest.raises(FileNotFoundError):
         asyncio.run(Slot(0).start(program))
     assert len(os.listdir("/dev/fd")) <= len(before)
+
+
+@pytest.mark.parametrize("imports", ["", "import secrets, queue, email, types"])
+def test_modules_of_a_project_may_have_standard_names(start: Start, tmp_path: Path, imports: str) -> None:
+    for name in "secrets", "queue", "email", "types":
+        (tmp_path / f"{name}.py").write_text(f"OWN = {name[0]!r}")
+    # These libraries need the standard modules.
+    supervisor = start(f"{SCRIPT}{imports}\nimport smtplib, multiprocessing.pool\n{TYPED}").connect()
+    assert supervisor.call("double-price", {"price": 2}).result["price"] == 4
+    body = """
+        import numpy.random, secrets, queue, email, types
+        return secrets.OWN + queue.OWN + email.OWN + types.OWN
+    """
+    assert run(supervisor, body).result == "sqet"
+
+
+def test_version_is_that_of_the_imported_sources_which_a_replacement_keeps(
+    start: Start, tmp_path: Path
+) -> None:
+    source = f"{SCRIPT}import helper"
+    (elsewhere := tmp_path / "elsewhere").mkdir()
+    (elsewhere / "unused.py").touch()
+    (elsewhere / "helper.py").write_bytes(b"SIDE = 1\r\n")
+    (tmp_path / "helper.py").write_text("SIDE = 1\n")
+    supervisor = start(source)
+    with contextlib.closing(Supervisor(elsewhere, source)) as other:
+        assert supervisor.connect().version == other.connect().version
+
+    (tmp_path / "helper.py").write_text("SIDE = 2\n")
+    run(supervisor, "os._exit(1)")
+    assert run(supervisor, "return helper.SIDE").result == 1
+    supervisor.reload(source)
+    assert json.loads(supervisor.expect('"step"'))["version"] != supervisor.version
+    assert run(supervisor, "return helper.SIDE").result == 2

@@ -125,3 +125,16 @@ def test_failing_hook_fails_the_job_but_hides_no_error(is_bad: bool, error: str)
 
     with pytest.raises(JobFailed, match=error):
         check.submit().result()
+
+
+def test_option_or_payload_that_a_call_would_drop_is_refused(inline: list[Any]) -> None:
+    echo, client = task(name="echo")(lambda value: value), Client()
+    with pytest.raises(TypeError, match="for a single job"):
+        list(client.map(echo.options(idempotency_key="a"), [1]))
+    with pytest.raises(TypeError, match="for a single job"):
+        client.schedule("daily", "0 3 * * *", echo, idempotency_key="a")
+    with pytest.raises(TypeError, match="another client"):
+        client.submit(echo.options(client=Client("http://elsewhere.invalid")), 1)
+    with pytest.raises(TypeError, match="either a payload"):
+        client.submit(echo, 1, payload_from="a")
+    assert not inline

@@ -2,7 +2,10 @@
 
 import signal
 import subprocess
+import time
+from collections.abc import Callable
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -44,6 +47,9 @@ def test_peer_offers_only_the_types_of_its_file(client: Client) -> None:
         "bind",
         "scan",
         "invert-all",
+        "store",
+        "store-all",
+        "trace",
     }
 
 
@@ -113,3 +119,46 @@ def test_worker_joins_reloads_drains_hands_back_and_leaves_no_process(
         worker.process.kill()
         worker.await_end()
         long_waiter.await_end()
+
+
+def test_reload_option_follows_a_helper_shows_a_failure_and_adds_a_task(tmp_path: Path) -> None:
+    source = "import helper\nfrom grapevine import task\n@task\ndef side(): return helper.SIDE\n"
+    (tmp_path / "tasks.py").write_text(source)
+    (helper := tmp_path / "helper.py").write_text("SIDE = 'left'")
+
+    def connect() -> Client:
+        return Client(*((tmp_path / "data" / it).read_text() for it in ("address", "access.key")))
+
+    def await_worker(condition: Callable[[Any], object]) -> Any:
+        deadline = time.monotonic() + PATIENCE
+        while not (found := list(filter(condition, api(client, "GET", "workers").json()["items"]))):
+            assert time.monotonic() < deadline
+        return found[0]
+
+    def version_of_job(type: str, result: str) -> Any:
+        job = client.submit(type)
+        assert job.result(PATIENCE) == result
+        return job.state()["attempts"][-1]["codeVersion"]
+
+    with grapevine(tmp_path, "work", "tasks.py", "--reload", "--server.port=0", *ON_LOOPBACK) as worker:
+        worker.expect("The web UI is at")
+        with connect() as client:
+            old = version_of_job("side", "left")
+            helper.write_text("SIDE = (")
+            worker.expect("The old code keeps running")
+            failed = await_worker(lambda it: it.get("reloadFailure"))
+            assert "SyntaxError" in failed["reloadFailure"]
+            assert failed["codeVersion"] == version_of_job("side", "left") == old
+
+            helper.write_text("SIDE = 'right'")
+            worker.expect("Reloaded")
+            mended = await_worker(lambda it: not it.get("reloadFailure"))
+            assert mended["codeVersion"] == version_of_job("side", "right") != old
+
+        worker.lines.clear()
+        (tmp_path / "tasks.py").write_text(f"{source}@task\ndef added(): return 'new'")
+        worker.expect("The web UI is at")
+        with connect() as client:
+            assert version_of_job("added", "new") not in (old, mended["codeVersion"])
+        worker.process.terminate()
+        worker.await_end()

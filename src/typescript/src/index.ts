@@ -41,12 +41,13 @@ export interface JobState {
   retriedBy: string | null;
   workerName: string | null;
   parent: string | null;
+  part: { number: number; files: string[] } | null;
   children: { total: number; running: number; succeeded: number; failed: number; lastStep: string | null } | null;
   finishedAt: string | null;
   waitsFor: string | null;
   progress: Progress | null;
   attempts: { number: number; workerName: string | null; detail: string; stackTrace: string | null }[];
-  failure: { code: string; detail: string; retryable: boolean } | null;
+  failure: { code: string; detail: string; retryable: boolean; job?: string; stackTrace?: string } | null;
   /** `files` has the first 100 files, in whose places `json` has null. */
   result: { mediaType: string | null; size: number; json: unknown; files?: FileEntry[]; gone?: boolean } | null;
 }
@@ -65,13 +66,16 @@ export class GrapevineError extends Error {
 /** A job has ended without a result. */
 export class JobFailed extends GrapevineError {
   override name = 'JobFailed';
-  /** The worker's last stack trace, or an empty text. */
+  /** The worker's last stack trace, or an empty text. For a split job, it is that of the part which has failed. */
   readonly trace: string;
+  /** The id of that part, or else of the job itself. */
+  readonly failedJob: string;
 
   constructor(readonly job: JobState) {
-    const trace = job.attempts.at(-1)?.stackTrace ?? '';
+    const trace = job.failure?.stackTrace ?? job.attempts.at(-1)?.stackTrace ?? '';
     super(`${job.failure?.detail} (job ${job.id} ended as ${job.status})${trace && `\n\nOn the worker:\n${trace}`}`);
     this.trace = trace;
+    this.failedJob = job.failure?.job ?? job.id;
   }
 }
 

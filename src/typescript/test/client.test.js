@@ -243,6 +243,13 @@ test('a failure has the remote trace', async () => {
   await assert.rejects(job.result(), { name: 'JobFailed', message: /^ZeroDivisionError/, trace: /return 1 \/ number/ });
 });
 
+test('the failure of a tree has the trace and the id of its failed part', () => {
+  const failure = { detail: 'broken', job: 'child', stackTrace: 'in the child' };
+  const error = new JobFailed({ id: 'parent', status: 'FAILED', attempts: [{ stackTrace: null }], failure });
+  assert.deepEqual([error.trace, error.failedJob], ['in the child', 'child']);
+  assert.match(error.message, /in the child$/);
+});
+
 test('progress and the log arrive while the job runs', async t => {
   const { job, connection } = await waitingJob(t);
   const pieces = job.followLog();

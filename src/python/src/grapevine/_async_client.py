@@ -23,10 +23,23 @@ from tqdm import tqdm
 
 from grapevine import _local_peer
 from grapevine._content import encode, to_json
-from grapevine._decoding import Decoder, Upload, paths_in, put
+from grapevine._decoding import Decoder, Upload, parse, paths_in
 from grapevine._errors import GrapevineError, JobFailed, Mismatch
-from grapevine._forms import BINARY, FIELDS, JSON, SMALL_BYTES, Body, Place, base_name, packed, place_of
-from grapevine._options import Declared, as_members, as_query, resolve
+from grapevine._forms import (
+    BINARY,
+    FIELDS,
+    JSON,
+    SMALL_BYTES,
+    WITH_FILES,
+    Body,
+    Place,
+    base_name,
+    described_by,
+    packed,
+    place_of,
+)
+from grapevine._models import is_model
+from grapevine._options import Declared, as_members, as_query, combined
 from grapevine._running import job as running
 from grapevine._transport import Transport
 
@@ -68,26 +81,42 @@ class AsyncClient:
     async def submit(
         self, type: str | Declared, payload: Any = None, *, idempotency_key: str | None = None, **options: Any
     ) -> AsyncJob[Any]:
-        type, options = resolve(type, options)
-        is_piped = "payload_from" in options and payload is None
-        body = None if is_piped else await self._io.compute(encode, payload)
-        return await self._submit(type, body, idempotency_key, options)
+        name, options = self._resolve(type, options, is_single=True)
+        if (is_piped := options.get("payload_from") is not None) and payload is not None:
+            raise TypeError("A job has either a payload or payload_from.")
+        encode_payload = encode if isinstance(type, str) else type._signature().whole_payload
+        body = None if is_piped else await self._io.compute(encode_payload, payload)
+        key = idempotency_key or (None if isinstance(type, str) else type._key)
+        return await self._submit(name, body, key, options, _result_of(type))
+
+    def _resolve(
+        self, type: str | Declared, options: dict[str, Any], is_single: bool = False
+    ) -> tuple[str, dict[str, Any]]:
+        """Returns the name of a type, and the options together with those of its task."""
+        if not is_single and (options.get("idempotency_key") or getattr(type, "_key", None)):
+            raise TypeError("An idempotency_key is for a single job.")
+        if isinstance(type, str):
+            return type, options
+        own = getattr(type._client, "_calls", type._client)
+        if own and own._url_and_key() != self._url_and_key():
+            raise TypeError(f"The task {type.name} has another client than this call.")
+        return type.name, combined(type._options, options)
 
     async def submit_many(
         self, type: str | Declared, payloads: Iterable[Any], **options: Any
     ) -> list[AsyncJob[Any]]:
-        type, options = resolve(type, options)
         return [job async for jobs in self._submit_in_bulk(type, payloads, options) for job in jobs]
 
     async def map(
         self, type: str | Declared, payloads: Iterable[Any], **options: Any
     ) -> AsyncGenerator[Any, None]:
-        type, options = resolve(type, options)
         pending: deque[AsyncJob[Any]] = deque()
         calls = self._submit_in_bulk(type, payloads, options)
         total = len(payloads) if isinstance(payloads, Sized) else None
         try:
-            with tqdm(desc=type, total=total, unit="job", disable=None) as bar:
+            with tqdm(
+                desc=type if isinstance(type, str) else type.name, total=total, unit="job", disable=None
+            ) as bar:
                 while (jobs := await anext(calls, None)) or pending:
                     pending.extend(jobs or [])
                     while len(pending) > (BULK_JOBS if jobs else 0):
@@ -109,7 +138,9 @@ class AsyncClient:
         zone: str = "UTC",
         **options: Any,
     ) -> None:
-        type, options = resolve(type, options)
+        if not isinstance(type, str) and is_model(payload):
+            type._signature().whole_payload(payload)  # This refuses a model that would change.
+        type, options = self._resolve(type, options)
         job = {"type": type, "payload": payload, **as_members(options)}
         body = Body(JSON, [to_json({"cron": cron, "zone": zone, "job": job})])
         await self._send("PUT", f"schedules/{quote(name, safe='')}", body)
@@ -171,25 +202,27 @@ class AsyncClient:
         return {place: digest for place, digest in digests.items() if digest not in missing}
 
     async def _submit_in_bulk(
-        self, type: str, payloads: Iterable[Any], options: dict[str, Any]
+        self, task: str | Declared, payloads: Iterable[Any], options: dict[str, Any]
     ) -> AsyncIterator[list[AsyncJob[Any]]]:
+        (type, options), result = self._resolve(task, options), _result_of(task)
+        encode_item = encode if isinstance(task, str) else task._signature().payload
         texts: list[bytes] = []
         hashed: dict[object, str] = {}
 
         async def flush() -> list[AsyncJob[Any]]:
             answer = await self._post("jobs/bulk", Body(JSON, [b'{"jobs":[%b]}' % b",".join(texts)]))
             texts.clear()
-            return [AsyncJob(self, it["id"], it.get("duplicate", False)) for it in answer["items"]]
+            return [AsyncJob(self, it["id"], it.get("duplicate", False), result) for it in answer["items"]]
 
         for payload in payloads:
-            body = await self._io.compute(encode, payload)
+            body = await self._io.compute(encode_item, payload)
             text = _submission(type, body, options) if body.is_plain_json else b""
             if texts and (
                 not text or len(texts) == BULK_JOBS or sum(map(len, texts)) + len(text) > BULK_BYTES
             ):
                 yield await flush()
             if not text or len(text) > BULK_BYTES:
-                yield [await self._submit(type, body, None, options, hashed=hashed)]
+                yield [await self._submit(type, body, None, options, result, hashed)]
             else:
                 texts.append(text)
         if texts:
@@ -349,6 +382,23 @@ class AsyncJob(Generic[R]):
     async def _download_all(self, folder: Path, deadline: float) -> Any:
         """Returns the result with an `Upload` in the place of each file."""
         listing = (await self._client._send("GET", f"{self._path}/result", deadline=deadline)).json()
+        return parse(await self._download_listed(listing, JSON, folder, deadline), folder)
+
+    async def _payload(self, type: str, folder: Path) -> Body:
+        """Returns the payload as a worker gets it, with its files below the folder."""
+        state = (await self._client._send("GET", self._path)).json()
+        if state["type"] != type:
+            raise GrapevineError(f"Job {self.id} is of the task {state['type']}, and not of {type}.")
+        body = described_by(await self._download("payload", folder / "payload", math.inf))
+        file = (folder / "payload").rename(body.new_path(folder))
+        if body.essence != WITH_FILES or body.name:
+            return Body(body.media_type, [file], body.name)
+        listing = json.loads(file.read_bytes())
+        file.unlink()
+        return await self._download_listed(listing, listing["mediaType"], folder, math.inf)
+
+    async def _download_listed(self, listing: Any, media_type: str, folder: Path, deadline: float) -> Body:
+        value = Body(media_type, [json.dumps(listing["json"]).encode()])
 
         async def download(number: int) -> None:
             entry = listing["files"][number]
@@ -359,12 +409,12 @@ class AsyncJob(Generic[R]):
                 )
             if not re.fullmatch("[0-9a-f]{64}", entry["digest"]):
                 raise GrapevineError(f"The file {file.name} of job {self.id} has a malformed digest.")
-            upload = Upload(file.new_path(folder, number), file.is_nameless)
-            put(listing["json"], place_of(entry["place"]), upload)
-            await self._download(f"files/{entry['digest']}", upload.file, deadline)
+            file.pieces = [path := file.new_path(folder, number)]
+            value.files[place_of(entry["place"])] = file
+            await self._download(f"files/{entry['digest']}", path, deadline)
 
         await self._io.each(download, range(len(listing["files"])))
-        return listing["json"]
+        return value
 
     async def save(
         self, file: str | Path, timeout: float | None = None, on_progress: OnProgress | None = None
@@ -386,17 +436,18 @@ class AsyncJob(Generic[R]):
         await self._await_success(deadline, on_progress)
 
         async def pieces() -> AsyncGenerator[bytes, None]:
-            async with self._stream("result", deadline=deadline) as chunks:
-                async for chunk in chunks:
+            async with self._stream("result", deadline=deadline) as response:
+                async for chunk in self._io.chunks(response):
                     yield chunk
 
         return pieces()
 
-    async def _download(self, part: str, file: Path, deadline: float) -> None:
-        async with self._stream(part, deadline=deadline) as chunks:
+    async def _download(self, part: str, file: Path, deadline: float) -> httpx.Headers:
+        async with self._stream(part, deadline=deadline) as response:
             with file.open("wb") as output:
-                async for chunk in chunks:
+                async for chunk in self._io.chunks(response):
                     await self._io.compute(output.write, chunk)
+        return response.headers
 
     async def log(self) -> str:
         await self._state()
@@ -405,8 +456,8 @@ class AsyncJob(Generic[R]):
     async def follow_log(self) -> AsyncGenerator[str, None]:
         await self._state()
         decoder = codecs.getincrementaldecoder("utf-8")("replace")
-        async with self._stream("log", params={"follow": True}, wait=math.inf) as chunks:
-            async for chunk in chunks:
+        async with self._stream("log", params={"follow": True}, wait=math.inf) as response:
+            async for chunk in self._io.chunks(response):
                 yield decoder.decode(chunk)
 
     async def cancel(self) -> bool:
@@ -421,10 +472,10 @@ class AsyncJob(Generic[R]):
         return True
 
     @contextlib.asynccontextmanager
-    async def _stream(self, part: str, **request: Any) -> AsyncIterator[AsyncIterator[bytes]]:
+    async def _stream(self, part: str, **request: Any) -> AsyncIterator[httpx.Response]:
         response = await self._client._send("GET", f"{self._path}/{part}", stream=True, **request)
         try:
-            yield self._io.chunks(response)
+            yield response
         except httpx.TransportError as broken:
             raise GrapevineError(f"The connection to {response.url} broke: {broken}") from broken
         finally:
@@ -448,6 +499,10 @@ class AsyncJob(Generic[R]):
                     f"Job {self.id} is still {state['status']}. {state['waitsFor'] or ''}".strip()
                 )
             await self._io.sleep(0.05)
+
+
+def _result_of(type: str | Declared) -> Decoder:
+    return _ANYTHING if isinstance(type, str) else type._signature().result
 
 
 def _digests(files: dict[Place, Body], hashed: dict[object, str]) -> dict[Place, str]:

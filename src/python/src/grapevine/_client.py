@@ -33,7 +33,7 @@ class Client:
     `GrapevineError`. A submission keeps its idempotency key meanwhile, so it stays one job.
 
     The options of a job are those of `Options`, such as `max_attempts=5` or `delay="10m"`. Where a type is
-    asked for, a task can stand in, and brings the options that it declares.
+    asked for, a task can stand in, and brings the options and the type of result that it declares.
     """
 
     def __init__(
@@ -59,13 +59,19 @@ class Client:
         return Job(complete(self._calls.submit(type, payload, idempotency_key=idempotency_key, **options)))
 
     def submit_many(self, type: str | Declared, payloads: Iterable[Any], **options: Any) -> list[Job[Any]]:
-        """Submits a job for each payload, hundreds in one call. If a call fails, the earlier jobs stay."""
+        """Submits a job for each payload, hundreds in one call. If a call fails, the earlier jobs stay.
+
+        With a task, each item is its first argument, as in `task.submit(item)`. With the name of a type,
+        each is a whole payload, so a dict may name several arguments.
+        """
         return [Job(job) for job in complete(self._calls.submit_many(type, payloads, **options))]
 
     def map(
         self, type: str | Declared, payloads: Iterable[Any], **options: Any
     ) -> Generator[Any, None, None]:
         """Yields the result for each payload in order, with a progress bar if stderr is a terminal.
+
+        The items are those of `submit_many`, so `map(task, items)` yields what `task(item)` returns.
 
         Up to a thousand jobs are submitted ahead. They are cancelled if one fails or the iterator is closed.
         """
@@ -123,7 +129,10 @@ class Job(Generic[R]):
         return _iterate(self._calls.children())
 
     def pipe(self, type: str | Declared, **options: Any) -> Job[Any]:
-        """Submits a job whose payload is the result of this one, without waiting for that.
+        """Submits a job whose first argument is the result of this one, without waiting for that.
+
+        A dict is one argument too, so any further parameters of the task need defaults. Lone bytes or a
+        lone JSON file need a parameter of the type `bytes` or `Path`, or are parsed as JSON.
 
         If this job fails, the new one is cancelled, and its `result` raises the error of this one.
         """

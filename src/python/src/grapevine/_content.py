@@ -11,16 +11,16 @@ import json
 import mimetypes
 import os
 from collections import deque
-from collections.abc import Iterator, Mapping, Set, ValuesView
+from collections.abc import Callable, Iterator, Mapping, Set, ValuesView
 from pathlib import Path, PurePath
 from typing import Any
 
 from pydantic import AliasChoices, BaseModel
 from pydantic_core import to_jsonable_python
 
+from grapevine._decoding import Decoder, Upload, put
 from grapevine._forms import BINARY, JSON, MAX_FILES, NAMELESS, Body, Place, base_name
-
-_SCALARS = {str, int, float, bool, type(None)}
+from grapevine._models import SCALARS, require_same, unset_fields
 
 
 def encode(value: Any) -> Body:
@@ -30,6 +30,53 @@ def encode(value: Any) -> Body:
     if (lone := splitter.files.get(())) is not None:
         return Body(BINARY, lone.pieces) if lone.name == NAMELESS else lone
     return with_files(JSON, _dump(rest), splitter.files)
+
+
+def encode_arguments(named: dict[str, Any], decoder_of: Callable[[str], Decoder]) -> Body:
+    """Like `encode`, for arguments whose annotations are known, so that their models can be checked."""
+    named = {name: list(it) if _is_one_shot(it) else it for name, it in named.items()}
+    splitter = _Splitter(tags={tag for name in named for tag in decoder_of(name).tags})
+    body = with_files(JSON, _dump(splitter.split(named, ())), splitter.files)
+    if splitter.has_models:
+        for name, value in _stand_in(body).items():
+            _require_arrival(named[name], value, decoder_of(name), name)
+    return body
+
+
+def encode_result(value: Any, decoder: Decoder) -> Body:
+    """Any client may read a result, so it has all fields. Only annotated models are checked."""
+    value = list(value) if _is_one_shot(value) else value
+    body = encode(value)
+    if decoder.has_models and body.media_type == JSON and not body.name:
+        _require_arrival(value, _stand_in(body), decoder, "result")
+    return body
+
+
+def _is_one_shot(value: Any) -> bool:
+    return isinstance(value, Iterator | ValuesView) and not is_open_file(value)
+
+
+def _stand_in(body: Body) -> Any:
+    """Returns the value as its receiver parses it, but without copying any file."""
+    value = json.loads(b"".join(body))
+    for place, file in body.files.items():
+        (content,) = file.pieces
+        put(
+            value,
+            place,
+            Upload(content, False)
+            if isinstance(content, Path)
+            else Upload(Path(file.name), file.is_nameless, content),
+        )
+    return value
+
+
+def _require_arrival(sent: Any, parsed: Any, decoder: Decoder, name: str) -> None:
+    try:
+        arrived = decoder.decode(parsed, name, is_json=False)
+    except Exception:
+        return  # A validator may need the real files. If the value is wrong, its receiver says so.
+    require_same(sent, arrived, name)
 
 
 def with_files(media_type: str, text: bytes, files: dict[Place, Body]) -> Body:
@@ -57,6 +104,8 @@ def _read(file: Any) -> Body:
         raise ValueError(f"a {type(file).__name__} cannot be sent; use a blocking file in binary mode")
     with contextlib.suppress(OSError):  # The file may be sent again, but a pipe cannot go back.
         file.seek(-len(data), os.SEEK_CUR)
+        if not data and file.tell() > 0:
+            raise ValueError(f"the {type(file).__name__} is at its end, and would arrive empty; call seek(0)")
     name = getattr(file, "filename", None) or getattr(file, "name", "")
     return _file(str(name) if isinstance(name, str | PurePath) else "", data)
 
@@ -86,12 +135,15 @@ def _as_list(value: Any) -> Any:
 class _Splitter:
     """Takes the files out of a value, and refuses what Pydantic would encode with a loss."""
 
-    def __init__(self) -> None:
+    def __init__(self, tags: Set[str] | None = None) -> None:
+        """With the `tags` of an annotation, it leaves out the unset fields of models."""
+        self.has_models = False
+        self._tags = tags
         self.files: dict[Place, Body] = {}
         self._changes = 0
 
     def split(self, value: Any, place: Place) -> Any:
-        if type(value) in _SCALARS:
+        if type(value) in SCALARS:
             return value
         if isinstance(value, Path | bytes | bytearray | memoryview):
             self.files[place] = _readable(value) if isinstance(value, Path) else _file(NAMELESS, bytes(value))
@@ -110,6 +162,7 @@ class _Splitter:
         if isinstance(value, BaseModel):
             return self._split_model(value, place)
         if dataclasses.is_dataclass(value) and not isinstance(value, type):
+            self.has_models = True
             names = _written_names(value)
             value = {names.get(it.name, it.name): getattr(value, it.name) for it in dataclasses.fields(value)}
         if isinstance(value, Mapping):
@@ -119,7 +172,7 @@ class _Splitter:
             value = sorted(value, key=repr) if isinstance(value, set | frozenset) else list(value)
             self._changes += 1
         if isinstance(value, list | tuple | deque | range | ValuesView):
-            if set(map(type, value)) <= _SCALARS:
+            if set(map(type, value)) <= SCALARS:
                 return list(value)
             return [self.split(element, (*place, str(index))) for index, element in enumerate(value)]
         return self.split(value.tolist(), place) if _is_array(value) else value
@@ -134,16 +187,21 @@ class _Splitter:
         return {name: self.split(it, (*place, name)) for name, it in zip(names, value.values(), strict=True)}
 
     def _split_model(self, model: BaseModel, place: Place) -> Any:
-        """Leaves a model as it is if it can, so that its own serializers for JSON apply."""
+        """Uses the model's own serializers for JSON, unless it has files or sets."""
         _check_aliases(model)
-        changes = self._changes
+        self.has_models, changes = True, self._changes
+        unset = {} if self._tags is None else unset_fields(model, self._tags)
         try:
-            fields = model.model_dump(by_alias=True)
+            fields = model.model_dump(by_alias=True, exclude=unset or None)
         except TypeError:  # A set of models has no such form.
             fields = dict(model)
         fields = self.split(fields, place)
         json.dumps(fields, allow_nan=False, default=repr)  # The model itself would turn NaN into null.
-        return model if changes == self._changes else fields
+        return (
+            to_jsonable_python(model, exclude=unset or None, fallback=_as_list)
+            if changes == self._changes
+            else fields
+        )
 
 
 def _written_names(value: Any) -> dict[str, str]:
@@ -168,7 +226,7 @@ def _check_aliases(value: Any) -> None:
         value = [getattr(value, it.name) for it in dataclasses.fields(value)]
     if isinstance(value, Mapping | list | tuple | deque | Set):
         for member in value.values() if isinstance(value, Mapping) else value:
-            if type(member) not in _SCALARS:
+            if type(member) not in SCALARS:
                 _check_aliases(member)
 
 

@@ -6,6 +6,7 @@ The sender is not trusted, so a `Path` is always a file that came with the value
 import contextlib
 import dataclasses
 import json
+import re
 from collections.abc import Collection, Iterator, Mapping
 from pathlib import Path, PurePath
 from typing import Any
@@ -25,6 +26,11 @@ class Upload:
 
     file: Path
     was_bytes: bool
+    content: bytes | None = None
+    """Stands in for the file while a sender checks its own value."""
+
+    def read(self) -> bytes:
+        return self.file.read_bytes() if self.content is None else self.content
 
 
 @dataclasses.dataclass
@@ -85,8 +91,12 @@ class Decoder:
             self.schema = self.adapter.json_schema()
         are_files = [it.get("format") in {"binary", *_PATHS} for it in self._alternatives([self.schema])]
         self.may_be_file, self.is_file = any(are_files), all(are_files)
-        self._has_paths = any(sign in repr(self.adapter.core_schema) for sign in ("pathlib", "PathLike"))
-        if self._has_paths and "'type': 'generator'" in repr(self.adapter.core_schema):
+        self.is_untyped = {} in self._alternatives([self.schema])
+        core = repr(self.adapter.core_schema)
+        self.has_models = "'type': 'model'" in core or "'type': 'dataclass'" in core
+        self.tags = set(re.findall(r"'discriminator': \[*'(\w+)'", core))
+        self._has_paths = "pathlib" in core or "PathLike" in core
+        if self._has_paths and "'type': 'generator'" in core:
             # Pydantic validates it only while it is read, so `paths_in` could not check it.
             raise PydanticUserError("A value with files needs a list in place of an Iterable", code=None)
 
@@ -125,7 +135,7 @@ class Decoder:
             files.add(value.file)
             wants_bytes, wants_path = "binary" in formats, bool(formats & _PATHS)
             is_bytes = value.was_bytes if wants_bytes == wants_path else wants_bytes
-            return value.file.read_bytes() if is_bytes else value.file
+            return value.read() if is_bytes else value.file
         if isinstance(value, str) and formats & _PATHS:
             raise _named_file(name)
         if isinstance(value, dict):

@@ -23,11 +23,17 @@ class GrapevineError(Exception):
 
 
 class JobFailed(GrapevineError):
-    """A job has ended without a result. `job` is its state, and `trace` the worker's last stack trace."""
+    """A job has ended without a result. `job` is its state.
+
+    `trace` is the worker's last stack trace. For a job that has split up it is that of the part which has
+    failed, and `failed_job` is the id of that part, as `Task.replay` takes it.
+    """
 
     def __init__(self, job: dict[str, Any]) -> None:
         self.job = job
-        self.trace: str = (job["attempts"] and job["attempts"][-1]["stackTrace"]) or ""
+        self.failed_job: str = job["failure"].get("job") or job["id"]
+        own = job["attempts"] and job["attempts"][-1]["stackTrace"]
+        self.trace: str = job["failure"].get("stackTrace") or own or ""
         summary = f"{job['failure']['detail']} (job {job['id']} ended as {job['status']})"
         super().__init__(f"{summary}\n\nOn the worker:\n{self.trace}" if self.trace else summary)
 

@@ -27,7 +27,9 @@ BINARY = "application/octet-stream"
 FORM = "multipart/form-data"
 CHILDREN = "application/vnd.grapevine.children"
 FIELDS = "application/vnd.grapevine.fields+json"
+WITH_FILES = "application/vnd.grapevine.files+json"  # The API lists the files of a value in this form.
 ARGUMENTS = "application/vnd.grapevine.arguments+json"  # This JSON names even a task's only parameter.
+PIPED = ";piped=true"  # This ends the media type of a payload that is the result of another job.
 NAMELESS = "bytes"  # This is the file name of bytes that were no file.
 MAX_FILES = 100_000
 SMALL_BYTES = 64 << 10

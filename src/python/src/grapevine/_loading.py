@@ -1,12 +1,16 @@
 """Imports the modules of an application in a slot, and sets up Django and logging for them."""
 
+import builtins
 import contextlib
 import importlib
 import logging
 import os
+import site
 import sys
+import sysconfig
 from collections.abc import Iterator
-from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from importlib.machinery import FrozenImporter, ModuleSpec, PathFinder, SourceFileLoader
+from importlib.util import spec_from_file_location
 from pathlib import Path
 from types import CodeType
 from typing import Any
@@ -15,15 +19,22 @@ from grapevine._messages import Program
 from grapevine._running import hooks
 from grapevine._tasks import Task, declared
 
+_OWN = "_project_"  # This begins the name of a project's module whose own name is taken.
+
 
 def load(program: Program) -> list[Task[..., Any, Any]]:
     """Returns the tasks to serve, and adds the code that it has read to the program's sources."""
+    own_path = list(sys.path)
+    sys.path.insert(0, os.getcwd())
     names = [_name_of(Path(it)) if it.endswith(".py") else it for it in program.modules]
-    sys.meta_path.insert(0, _PinnedSources(names, program.sources))
+    clashes = _clashes(sys.path[: -len(own_path)])
+    sys.meta_path.insert(sys.meta_path.index(PathFinder), _PinnedSources(names, program.sources, clashes))
+    if clashes:
+        _redirect_imports(clashes, program.sources)
     if os.environ.get("DJANGO_SETTINGS_MODULE"):
         importlib.import_module("django").setup()
     for name in names:
-        importlib.import_module(name)
+        importlib.import_module(_own_name(name, clashes))
     if "django.db" in sys.modules and sys.modules["django.conf"].settings.configured:
         hooks.insert(0, _django_connections)
     if not declared:
@@ -35,6 +46,34 @@ def load(program: Program) -> list[Task[..., Any, Any]]:
         raise ImportError(f"There is no task {min(unknown)}. The tasks are {', '.join(declared)}.")
     _set_up_logging()
     return [task for task in declared.values() if not only or task.name in only]
+
+
+def _clashes(folders: list[str]) -> dict[str, str]:
+    """Finds the project's files, such as `email.py`, that are named like a module which Grapevine uses."""
+    return {
+        _OWN + name: own.origin
+        for name, module in list(sys.modules.items())
+        if "." not in name and name not in (*sys.builtin_module_names, "__main__", "grapevine")
+        if (own := PathFinder.find_spec(name, folders)) and own.origin
+        if own.origin != getattr(module, "__file__", None) and not FrozenImporter.find_spec(name)
+    }
+
+
+def _own_name(name: str, clashes: dict[str, str]) -> str:
+    return _OWN + name if _OWN + name.partition(".")[0] in clashes else name
+
+
+def _redirect_imports(clashes: dict[str, str], sources: dict[str, bytes]) -> None:
+    """Gives the project's import statements its own `email.py`, while libraries keep the standard one."""
+    usual = builtins.__import__
+
+    def redirected(
+        name: str, globals: Any = None, locals: Any = None, fromlist: Any = (), level: int = 0
+    ) -> Any:
+        is_own = not level and globals and globals.get("__name__") in sources
+        return usual(_own_name(name, clashes) if is_own else name, globals, locals, fromlist, level)
+
+    builtins.__import__ = redirected
 
 
 def _name_of(file: Path) -> str:
@@ -49,15 +88,24 @@ def _name_of(file: Path) -> str:
 
 
 class _PinnedSources:
-    """Gives a replacement the same tasks as the slot before it, whatever the files have by now."""
+    """Gives a replacement the same code as the slot before it, whatever the files have by now.
 
-    def __init__(self, names: list[str], sources: dict[str, bytes]) -> None:
-        self.names, self.sources = names, sources
+    That is the project's code: the packages that have the tasks, and all that is not installed as a library.
+    """
+
+    def __init__(self, names: list[str], sources: dict[str, bytes], clashes: dict[str, str]) -> None:
+        self.clashes = clashes
+        self.packages, self.sources = {name.partition(".")[0] for name in names}, sources
+        libraries = sysconfig.get_path("stdlib"), site.getusersitepackages(), os.path.dirname(__file__)
+        self.libraries = tuple(it + os.sep for it in (*libraries, *site.getsitepackages()))
 
     def find_spec(self, name: str, path: Any, target: Any = None) -> ModuleSpec | None:
-        spec = PathFinder.find_spec(name, path) if name in self.names else None
+        file = self.clashes.get(name)
+        spec = spec_from_file_location(name, file) if file else PathFinder.find_spec(name, path)
         if not spec or not isinstance(spec.loader, SourceFileLoader):
-            return None
+            return spec
+        if spec.loader.path.startswith(self.libraries) and name.partition(".")[0] not in self.packages:
+            return spec
         source = self.sources.setdefault(name, Path(spec.loader.path).read_bytes())
 
         class Loader(SourceFileLoader):

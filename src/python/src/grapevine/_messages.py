@@ -2,7 +2,8 @@
 
 import pickle
 import struct
-from dataclasses import dataclass
+from collections.abc import Callable
+from dataclasses import dataclass, field
 from enum import Enum, auto
 from pathlib import Path
 
@@ -20,7 +21,7 @@ class Program:
     only: list[str]
     """The tasks to serve; empty for all."""
     sources: dict[str, bytes]
-    """The code of those modules by their names. If it is empty, the slot reads them from the disk."""
+    """The code of the project's modules by their names. The slot reads any others from the disk."""
 
 
 @dataclass
@@ -49,6 +50,9 @@ class Call:
     attempt: int
     folder: Path
     payload: Body
+    traceparent: str = ""
+    fan_outs: list[tuple[Body, Callable[[], None]]] = field(default_factory=list)
+    """What the task has got from `fan_out`, each with the check of its files."""
 
 
 @dataclass

@@ -2,11 +2,12 @@
 
 import json
 import re
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from datetime import timedelta
 from typing import Any, Protocol, runtime_checkable
 
 from grapevine._content import to_json
+from grapevine._signature import Signature
 
 
 @runtime_checkable
@@ -22,11 +23,20 @@ class Declared(Protocol):
 
     name: str
     _options: dict[str, Any]
+    _key: str | None
+
+    @property
+    def _client(self) -> Any: ...
+
+    @property
+    def _signature(self) -> Callable[[], Signature]: ...
 
 
-def resolve(type: str | Declared, options: dict[str, Any]) -> tuple[str, dict[str, Any]]:
-    """Returns the name of a type, and the options together with those that its task declares."""
-    return (type, options) if isinstance(type, str) else (type.name, {**type._options, **options})
+def combined(declared: dict[str, Any], given: dict[str, Any]) -> dict[str, Any]:
+    """An option that is given replaces the declared one, except that labels add up."""
+    if declared.get("labels") and given.get("labels"):
+        given = {**given, "labels": {**declared["labels"], **given["labels"]}}
+    return {**declared, **given}
 
 
 def as_members(options: Mapping[str, Any]) -> dict[str, Any]:

@@ -4,6 +4,7 @@ import asyncio
 import codecs
 import contextlib
 import dataclasses
+import hashlib
 import json
 import os
 import pickle
@@ -22,6 +23,12 @@ KILL_SECONDS = 5
 MAX_IMPORT_PAUSE_SECONDS = 60
 IMPORTING = "a new Python process is importing the tasks"
 
+# The folder of the project goes last, so that none of its modules replaces one that Grapevine imports.
+_START = (
+    "import os, sys; sys.path.sort(key=lambda it: os.path.abspath(it) == os.getcwd());"
+    " from grapevine._slot import main; main()"
+)
+
 # Nothing is ever written to this pipe. Slots see its end when the supervisor dies, however that happens.
 LIFELINE, _ = os.pipe()
 
@@ -37,6 +44,10 @@ def in_background(coroutine: Coroutine[Any, Any, Any]) -> None:
 
 class ImportFailed(Exception):
     """A slot has not become ready. Its traceback is on stderr already."""
+
+
+class TasksChanged(ImportFailed):
+    """The code is sound, but the peer knows other tasks."""
 
 
 class Run:
@@ -75,7 +86,7 @@ class Slot:
         self._reader, self._writer = await asyncio.open_connection(sock=ours)
         try:
             self._process = await asyncio.create_subprocess_exec(
-                *(sys.executable, "-u", "-X", "faulthandler", "-m", "grapevine._slot"),
+                *(sys.executable, "-u", "-X", "faulthandler", "-c", _START),
                 *(str(theirs.fileno()), str(LIFELINE)),
                 stdin=asyncio.subprocess.DEVNULL,
                 stdout=output,
@@ -230,18 +241,23 @@ class Pools:
         self.by_path: dict[str, Pool] = {}
         self._loading = asyncio.Lock()
 
-    async def load(self) -> None:
+    def version(self) -> str:
+        """A hash of the project's sources, which is the same on all machines that have them."""
+        sources = sorted((name, it.replace(b"\r\n", b"\n")) for name, it in self.program.sources.items())
+        return hashlib.sha256(repr(sources).encode()).hexdigest()[:12]
+
+    async def load(self, may_change: bool = False) -> None:
         """Imports the modules in new slots, which get all further jobs. If that fails, nothing changes."""
         async with self._loading:
             # The first import runs alone, so that only one process downloads a model or prints an error.
-            first = await self._start(0, dataclasses.replace(self.program, sources={}))
+            first = await self._start(0, dataclasses.replace(self.program, sources={}), may_change)
             program = dataclasses.replace(self.program, sources=first.ready.sources)
             sizes = {
                 path_of(task): task.concurrency or self._shared_slots for task in first.ready.tasks.values()
             }
             numbers = [number for size in sizes.values() for number in range(size)]
             others = await asyncio.gather(
-                *(self._start(it, program) for it in numbers[1:]), return_exceptions=True
+                *(self._start(it, program, may_change) for it in numbers[1:]), return_exceptions=True
             )
             slots = [first, *(other for other in others if isinstance(other, Slot))]
             if errors := [other for other in others if isinstance(other, BaseException)]:
@@ -249,18 +265,20 @@ class Pools:
                     slot.kill()
                 raise errors[0]
             self.tasks, self.program = first.ready.tasks, program
+            for path in self.by_path.keys() - sizes.keys():
+                self.by_path.pop(path).replace_all([])
             for path, size in sizes.items():
                 pool = self.by_path.setdefault(path, Pool(self._max_jobs))
                 pool.replace_all([slots.pop(0) for _ in range(size)])
                 for slot in pool.slots:
                     in_background(self._replace_at_end(pool, slot))
 
-    async def _start(self, number: int, program: Program) -> Slot:
+    async def _start(self, number: int, program: Program, may_change: bool = False) -> Slot:
         slot = Slot(number)
         await slot.start(program)
-        if self.tasks and layout(slot.ready.tasks) != layout(self.tasks):
+        if self.tasks and not may_change and layout(slot.ready.tasks) != layout(self.tasks):
             slot.kill()
-            raise ImportFailed(
+            raise TasksChanged(
                 "The names, parameters or concurrency of the tasks have changed, which needs a restart."
             )
         return slot

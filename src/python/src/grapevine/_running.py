@@ -14,7 +14,7 @@ from contextvars import ContextVar
 from pathlib import Path
 from typing import Any, TypeVar
 
-from grapevine._content import encode
+from grapevine._content import encode_result
 from grapevine._errors import BadInput, Mismatch
 from grapevine._forms import Body
 from grapevine._messages import Call, Cause, Failure
@@ -42,6 +42,7 @@ class RunningJob:
     def __init__(self) -> None:
         # Jobs overlap only within `testing.inline`. A new thread has no context, and gets the latest job.
         self._own: ContextVar[Call] = ContextVar("job")
+        self._folder: ContextVar[Path | None] = ContextVar("folder", default=None)
         self._calls: list[Call] = []
         self._progress: tuple[int, str] | None = None
 
@@ -59,6 +60,15 @@ class RunningJob:
             self._calls.remove(call)
             self._own.reset(token)
 
+    @contextlib.contextmanager
+    def _in_folder(self) -> Iterator[Path]:
+        """Gives a call outside a job a folder of its own, as it would have on a worker."""
+        token = self._folder.set(folder := Path(tempfile.mkdtemp(dir=_temporary_folder(os.getpid()))))
+        try:
+            yield folder
+        finally:
+            self._folder.reset(token)
+
     @property
     def id(self) -> str:
         """The job's id, which is the same in each attempt."""
@@ -75,6 +85,11 @@ class RunningJob:
         return self._call.attempt if self._call else 1
 
     @property
+    def traceparent(self) -> str:
+        """The W3C trace context of this attempt, for calls to other services. It is empty without a trace."""
+        return self._call.traceparent if self._call else ""
+
+    @property
     def folder(self) -> Path:
         """A folder for this attempt's files, which the worker deletes once it has sent the result.
 
@@ -83,7 +98,7 @@ class RunningJob:
         if self._call:
             self._call.folder.mkdir(parents=True, exist_ok=True)
             return self._call.folder
-        return _temporary_folder(os.getpid())
+        return self._folder.get() or _temporary_folder(os.getpid())
 
     def progress(self, percent: float, message: str = "") -> None:
         """Reports progress from 0 to 100. It is cheap, because only the latest report is sent."""
@@ -115,7 +130,7 @@ def run(signature: Signature, call: Call, finish: Callable[[Awaitable[Any]], Any
             try:
                 function = signature.call(call.payload, call.folder)
                 value = function()
-                return _result(finish(value) if inspect.isawaitable(value) else value)
+                return _result(finish(value) if inspect.isawaitable(value) else value, signature, call)
             except BaseException as error:
                 failure = failure_of(error, has_started=function is not None)
                 raise
@@ -125,9 +140,16 @@ def run(signature: Signature, call: Call, finish: Callable[[Awaitable[Any]], Any
     return failure or Failure("A hook has suppressed the error of another hook.")
 
 
-def _result(value: Any) -> Body:
+def _result(value: Any, signature: Signature, call: Call) -> Body:
     try:
-        return value if isinstance(value, Body) else encode(value)
+        for children, check_files in call.fan_outs:
+            if children is not value:
+                raise ValueError(
+                    "the value of fan_out has to be returned as it is, or its children never run. To use"
+                    " another task that ends with fan_out, make that a child"
+                )
+            check_files()
+        return value if isinstance(value, Body) else encode_result(value, signature.result)
     except Exception as error:
         raise UnsendableResult(f"The task has returned, but its result cannot be sent: {error}.") from error
 

@@ -3,6 +3,7 @@
 With one parameter the payload is its value, and with several it is an object of their names. A job may have
 been submitted before its task got further parameters, so a payload that is no such object counts as the value
 of the first one. For example, `"a"` and `{"text": "a"}` both fit `def count(text: str, lang: str = "en")`.
+The result of another job is always the value of the first one.
 """
 
 import contextlib
@@ -16,10 +17,10 @@ from typing import Any, Optional, get_type_hints
 
 from pydantic import PydanticUserError, TypeAdapter
 
-from grapevine._content import encode, is_open_file
+from grapevine._content import encode, encode_arguments, is_open_file
 from grapevine._decoding import Decoder, as_upload, parse
 from grapevine._errors import Mismatch
-from grapevine._forms import ARGUMENTS, BINARY, Body
+from grapevine._forms import ARGUMENTS, BINARY, JSON, PIPED, Body
 
 
 class Signature:
@@ -77,13 +78,15 @@ class Signature:
 
     def payload(self, /, *args: Any, **kwargs: Any) -> Body:
         """Encodes a call. Defaults are left out, so that a worker which lacks a new parameter accepts it."""
-        named = self._named(*args, **kwargs)
+        return self._payload(self._named(*args, **kwargs))
+
+    def _payload(self, named: dict[str, Any]) -> Body:
         if not named or not self._is_single:
-            return encode(named or None)
+            return self._encode(named)
         value, only = named[self._first], self._decoders[self._first]
         if only.may_be_file and (isinstance(value, Path | bytes) or is_open_file(value)):
             return encode(value)
-        body = encode(named)
+        body = self._encode(named)
         if body.files:
             return body
         plain = json.loads(b"".join(body))[self._first]
@@ -99,12 +102,33 @@ class Signature:
             raise TypeError(f"The task {self._function.__name__} needs a first parameter for the results.")
         named = self._named(None, *args, **kwargs)
         del named[self._first]
-        return encode(named or None), self._first if named else None
+        return self._encode(named), self._first if named else None
+
+    def whole_payload(self, value: Any) -> Body:
+        """Encodes what a client calls the payload: the named arguments, or the value of the first one."""
+        first = self._decoders.get(self._first)
+        if (
+            first
+            and value is not None
+            and (self._is_single or (first.has_models and not isinstance(value, dict)))
+        ):
+            return self._payload({self._first: value})
+        return self._encode(value) if value and self._looks_named(value) else encode(value)
+
+    def _encode(self, named: dict[str, Any]) -> Body:
+        if not named:
+            return encode(None)
+        return encode_arguments(named, lambda name: self._decoders.get(name) or self._others or Decoder(Any))
 
     def _named(self, /, *args: Any, **kwargs: Any) -> dict[str, Any]:
         named: dict[str, Any] = {}
         for name, value in self._signature.bind(*args, **kwargs).arguments.items():
-            named.update({name: value} if name in self._decoders else sorted(value.items()))
+            more = {name: value} if name in self._decoders else dict(sorted(value.items()))
+            if name not in self._decoders and (clashes := more.keys() & self._decoders.keys()):
+                raise TypeError(
+                    f"The keyword {min(clashes)} is also a parameter, but arguments travel by name."
+                )
+            named |= more
         return named
 
     def call(self, payload: Body, folder: Path) -> Callable[[], Any]:
@@ -124,7 +148,15 @@ class Signature:
             first.takes_raw(payload) or (first.is_file and self._is_single and is_json and self._required)
         ):
             return self._decode({self._first: as_upload(payload, folder)}, is_json=False)
+        if first and first.is_untyped and payload.name and payload.essence != JSON:
+            return self._decode({self._first: as_upload(payload, folder)}, is_json=False)
         value: Any = parse(payload, folder) if payload.size() else None
+        if payload.media_type.endswith(PIPED):
+            if first and first.is_file and is_json:
+                value, is_json = as_upload(payload, folder), False
+            if not first and value is not None:
+                raise Mismatch("payload: The task has no parameter for the result of another job")
+            return self._decode({self._first: value} if first else {}, is_json)
         if value is None and not self._required:
             return {}
         if value == {} and not self._required and first and not _fits(first, value, is_json):

@@ -1,7 +1,9 @@
 """Serves the tasks of some modules as HTTP endpoints on loopback. `grapevine work` starts this module.
 
-Once they are imported, it prints one line of JSON with its port, its secret and the tasks. Each line on
-stdin asks for a reload, and the end of stdin ends it with all its slots, so they never outlive the peer.
+Once they are imported, it prints one line of JSON with its port, its secret, the tasks and their version, and
+another after each reload. An empty line on stdin asks for a reload. The line `restart` says that the peer has
+stopped, so that the tasks may change. The end of stdin ends it with all its slots, so they never outlive
+the peer.
 
 The exchange is the contract of all endpoints, in docs/reference/work-types.md. A short job is answered at
 once. A longer one is answered with 202, and each poll then waits for the result or brings the latest log.
@@ -19,9 +21,19 @@ from http import HTTPStatus
 from pathlib import Path
 
 from grapevine import _folders
-from grapevine._forms import JSON, Body, Unpacker, packed, unpacked
+from grapevine._forms import JSON, PIPED, Body, Unpacker, packed, unpacked
 from grapevine._messages import Call, Cause, Failure, Program
-from grapevine._pool import KILL_SECONDS, ImportFailed, Pool, Pools, Run, in_background, path_of, report
+from grapevine._pool import (
+    KILL_SECONDS,
+    ImportFailed,
+    Pool,
+    Pools,
+    Run,
+    TasksChanged,
+    in_background,
+    path_of,
+    report,
+)
 
 POLL_SECONDS = 0.5
 HEAD_SECONDS = 30
@@ -103,8 +115,9 @@ class Exchange:
 
 
 class Endpoints:
-    def __init__(self, pools: Pools) -> None:
-        self.pools = pools
+    def __init__(self, pools: Pools, watches: bool) -> None:
+        self.pools, self.watches = pools, watches
+        self.port = 0
         self.secret = secrets.token_urlsafe(32)
         self.runs: dict[str, Run] = {}
 
@@ -142,7 +155,9 @@ class Endpoints:
             # An idle worker has no folder, so a cleaner of temporary files cannot take one away.
             folder = _folders.create()
             payload = await exchange.read(folder / "files")
-            run = pool.start(Call(task, job, int(attempt), folder / "files", payload))
+            payload.media_type += PIPED if "grapevine-piped" in exchange.headers else ""
+            trace = exchange.headers.get("traceparent", "")
+            run = pool.start(Call(task, job, int(attempt), folder / "files", payload, trace))
             refusal = Failure(pool.obstacle, cause=Cause.NOT_STARTED)
         except OSError as error:
             refusal = Failure(f"the payload cannot be saved: {error}", cause=Cause.NOT_STARTED)
@@ -211,30 +226,63 @@ def location_of(run: Run) -> str:
 
 
 async def work(endpoints: Endpoints) -> None:
+    changed = asyncio.Event()
+    if endpoints.watches:  # A file may change during the first import too.
+        in_background(watch(endpoints.pools.program.modules, changed))
     await endpoints.pools.load()
     server = await asyncio.start_server(endpoints.serve, "127.0.0.1", 0, backlog=1024)
-    tasks = [{**dataclasses.asdict(task), "path": path_of(task)} for task in endpoints.pools.tasks.values()]
-    print(
-        json.dumps({"port": server.sockets[0].getsockname()[1], "secret": endpoints.secret, "tasks": tasks}),
-        flush=True,
-    )
-    await asyncio.Event().wait()
+    endpoints.port = server.sockets[0].getsockname()[1]
+    tell_peer(endpoints)
+    while await changed.wait():
+        changed.clear()
+        await reload(endpoints)
 
 
-async def reload(pools: Pools) -> None:
+def tell_peer(endpoints: Endpoints, **news: object) -> None:
+    pools = endpoints.pools
+    tasks = [{**dataclasses.asdict(task), "path": path_of(task)} for task in pools.tasks.values()]
+    state = {"port": endpoints.port, "secret": endpoints.secret, "tasks": tasks, "version": pools.version()}
+    print(json.dumps(state | news), flush=True)
+
+
+async def watch(modules: list[str], changed: asyncio.Event) -> None:
+    """Sets the event whenever a Python file changes below the current folder, or that of a named file."""
+    import watchfiles  # Only a worker with --reload pays for this import.
+
+    folders = {Path.cwd(), *(Path(it).absolute().parent for it in modules if it.endswith(".py"))}
+    environments = [sys.prefix + os.sep] if Path.cwd() in Path(sys.prefix).parents else []
+    wanted = watchfiles.PythonFilter(ignore_paths=environments)
+    for polls in None, True:  # The system may have too few watches for a large folder.
+        try:
+            async for _ in watchfiles.awatch(
+                *folders, watch_filter=wanted, force_polling=polls, ignore_permission_denied=True
+            ):
+                changed.set()
+        except OSError as error:
+            report(f"The files cannot be {'polled' if polls else 'watched, so they are polled'}: {error}")
+
+
+async def reload(endpoints: Endpoints, is_restart: bool = False) -> None:
+    pools, step = endpoints.pools, "START" if is_restart else None
     try:
-        await pools.load()
+        await pools.load(may_change=is_restart)
+        tell_peer(endpoints, step=step)
         report(f"Reloaded {', '.join(pools.program.modules)}. Running jobs finish with the old code.")
     except (ImportFailed, OSError) as failure:
-        report(f"{failure} The old code keeps running.")
+        if isinstance(failure, TasksChanged) and endpoints.watches:
+            tell_peer(endpoints, step="STOP")
+            report("The tasks have changed, so the worker restarts once its running jobs have finished.")
+        else:
+            tell_peer(endpoints, step=step, failure=str(failure))
+            report(f"{failure} The old code keeps running.")
 
 
 async def supervise(endpoints: Endpoints) -> None:
     working = asyncio.create_task(work(endpoints))
 
     def read_command() -> None:
-        if os.read(sys.stdin.fileno(), 1024):
-            in_background(reload(endpoints.pools))
+        if command := os.read(sys.stdin.fileno(), 1024):
+            in_background(reload(endpoints, b"restart" in command))
         else:
             working.cancel()
 
@@ -249,10 +297,12 @@ def main() -> None:
     parser.add_argument("--only", action="append", default=[])
     parser.add_argument("--concurrency", type=int, default=1)
     parser.add_argument("--max-jobs", type=int, default=0)
+    parser.add_argument("--reload", action="store_true")
     given = parser.parse_args()
     os.setsid()  # Signals from the terminal are for the peer, which lets running jobs finish.
     _folders.delete_abandoned()
-    endpoints = Endpoints(Pools(Program(given.modules, given.only, {}), given.concurrency, given.max_jobs))
+    pools = Pools(Program(given.modules, given.only, {}), given.concurrency, given.max_jobs)
+    endpoints = Endpoints(pools, given.reload)
     try:
         asyncio.run(supervise(endpoints))
     except ImportFailed as failure:

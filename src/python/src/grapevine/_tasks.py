@@ -3,17 +3,20 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import functools
 import inspect
 import os
 import re
 from collections.abc import Callable, Coroutine
-from typing import TYPE_CHECKING, Any, Generic, ParamSpec, Protocol, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Generic, ParamSpec, Protocol, TypeVar, cast, overload
 
 from grapevine._async_client import AsyncClient, AsyncJob
-from grapevine._children import Child
+from grapevine._children import Child, awaited
 from grapevine._client import Client, Job
 from grapevine._option_types import Options
+from grapevine._options import combined
+from grapevine._running import hooks, job
 from grapevine._signature import Signature
 from grapevine._transport import complete
 
@@ -62,13 +65,13 @@ class Task(Generic[P, Returned, R]):
         """Returns a copy whose jobs get these options in addition to those of `@task`."""
         other: Task[P, Returned, R] = object.__new__(Task)
         vars(other).update(vars(self))
-        other._options = {**self._options, **_checked(options)}
+        other._options = combined(self._options, _checked(options))
         other._client, other._key = client or self._client, idempotency_key or self._key
         return other
 
     def job(self, /, *args: P.args, **kwargs: P.kwargs) -> Child[R]:
-        """Prepares a call as a child for `fan_out`. Its files are read once the parent task has returned."""
-        return Child(self, self._signature().payload(*args, **kwargs), lambda: self(*args, **kwargs))
+        """Prepares a call as a child for `fan_out`. Its files must not change before the parent returns."""
+        return Child(self, self._signature().payload(*args, **kwargs))
 
     def submit(self, /, *args: P.args, **kwargs: P.kwargs) -> Job[R]:
         """Submits a job. Raises TypeError or ValueError at once if the arguments cannot be sent."""
@@ -77,6 +80,21 @@ class Task(Generic[P, Returned, R]):
             raise TypeError("submit needs a Client. With an AsyncClient, use submit_async.")
         payload, result = self._signature().payload(*args, **kwargs), self._signature().result
         return Job(complete(client._calls._submit(self.name, payload, self._key, self._options, result)))
+
+    def replay(self, job_id: str) -> R:
+        """Calls this code here, with the arguments and files of a stored job, so that any debugger works.
+
+        It is a direct call within the hooks of `around_job`, and changes nothing about the job. Raises
+        `GrapevineError` if the job is of another task, or its files are gone.
+        """
+        client = self._client or _default_clients()[0]
+        if not isinstance(client, Client):
+            raise TypeError("replay needs a Client, and no AsyncClient.")
+        with job._in_folder() as folder, contextlib.ExitStack() as stack:
+            payload = complete(client._calls.job(job_id)._payload(self.name, folder))
+            for hook in hooks:
+                stack.enter_context(hook())
+            return cast(R, awaited(self._signature().call(payload, folder)()))
 
     async def submit_async(self, /, *args: P.args, **kwargs: P.kwargs) -> AsyncJob[R]:
         """Like `submit`, for asyncio."""

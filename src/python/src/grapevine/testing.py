@@ -15,7 +15,7 @@ from typing import Any
 
 import httpx
 
-from grapevine._forms import CHILDREN, JSON, NAMELESS, Body, Place, place_of, pointer_of, unpacked
+from grapevine._forms import CHILDREN, JSON, NAMELESS, PIPED, Body, Place, place_of, pointer_of, unpacked
 from grapevine._messages import Call, Cause, Failure
 from grapevine._running import run
 from grapevine._tasks import declared
@@ -84,6 +84,8 @@ class _InlinePeer:
     def _submit_json(self, request: dict[str, Any]) -> dict[str, Any]:
         source = request.get("payloadFrom")
         payload = self._results.get(source or "") or Body(JSON, [json.dumps(request.get("payload")).encode()])
+        if source:
+            payload = Body(payload.media_type + PIPED, payload.pieces, payload.name, payload.files)
         state = self._submit(
             request["type"], payload, request.get("after", []) + ([source] if source else [])
         )
@@ -110,6 +112,8 @@ class _InlinePeer:
         elif isinstance(outcome := self._with_children(state, _run(id, type, payload)), Failure):
             code = "INPUT_REJECTED" if outcome.cause in (Cause.BAD_INPUT, Cause.MISMATCH) else "WORK_FAILED"
             state.update(status="FAILED", failure={"code": code, "detail": outcome.error})
+            if part := next((it for it in self.jobs if it["parent"] == id and it["failure"]), None):
+                state["failure"]["job"] = part["failure"].get("job", part["id"])
             state["attempts"].append({"number": 1, "stackTrace": outcome.trace})
         else:
             self._results[id] = outcome
@@ -126,7 +130,9 @@ class _InlinePeer:
     def _with_children(self, parent: dict[str, Any], outcome: Body | Failure) -> Body | Failure:
         if isinstance(outcome, Failure) or outcome.media_type != CHILDREN:
             return outcome
-        counts: dict[str, Any] = dict(total=0, running=0, succeeded=0, failed=0, lastStep=None)
+        counts: dict[str, Any] = dict(
+            total=0, running=0, succeeded=0, failed=0, lastStep=None, codeVersions={}
+        )
         parent["children"] = counts
         entries = io.BytesIO(b"".join(outcome))
         outcomes: list[Body | Failure] = []

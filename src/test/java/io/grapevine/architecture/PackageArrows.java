@@ -1,5 +1,8 @@
 package io.grapevine.architecture;
 
+import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -137,6 +140,7 @@ class PackageArrows {
   static final ArchRule coordinationSeesTheCores =
       only(
           "coordination",
+          WORK,
           "job",
           "scheduler",
           "worker",
@@ -149,6 +153,14 @@ class PackageArrows {
           "org.springframework.scheduling.support",
           "tools.jackson",
           "com.fasterxml.jackson.annotation");
+
+  @ArchTest
+  static final ArchRule coordinationKnowsOnlyTheCodeVersionOfWorkTypes =
+      noClasses()
+          .that()
+          .resideInAPackage(named("coordination"))
+          .should()
+          .dependOnClassesThat(resideInAPackage(WORK).and(not(simpleName("RunningCode"))));
 
   @ArchTest
   static final ArchRule coordinationHasJsonOnlyForHistoriesChildrenFilesAndFingerprints =

@@ -96,8 +96,10 @@ class TimelineIT extends PageFixture {
     browser.script("document.querySelector('.row.job').click()");
 
     browser.see("Child of");
+    browser.see("echo: #2");
+    browser.see("echo.replay(\"%s\")".formatted(browser.address().replaceFirst(".*/", "")));
     assertThat(browser.text()).doesNotContain("Retry", "Delete");
-    browser.click("…" + parent.substring(parent.length() - 8));
+    browser.click(parent);
     browser.click("All children");
     await().atMost(PATIENCE).until(() -> count(".row.job") == 3);
   }
@@ -117,6 +119,25 @@ class TimelineIT extends PageFixture {
             """);
 
     assertThat(rows).isEqualTo("0 1 2 0 2");
+  }
+
+  @Test
+  void workerWithOneSlotIsDrawnWithOneJobAtATime() {
+    browser.open(page("laptop"));
+
+    String starts =
+        browser.script(
+            """
+            return import(new URL('page/task-layout.js', document.baseURI)).then(({ attemptBars, inSlots }) => {
+              const at = time => time && new Date(time).toJSON();
+              const bars = slots => [[1, 10], [2, 20], [3, null], [4, null]].flatMap(([start, end], running) => attemptBars(
+                { type: 'scan', attempts: [{ award: 1, worker: 'a', awardedAt: at(start), endedAt: at(end), end: end && 'SUCCEEDED' }] },
+                [{ award: 1, worker: 'a', load: { running, slots: Math.max(slots, running) } }]));
+              return [1, 4].map(slots => inSlots(bars(slots)).map(bar => bar.start).join(' ')).join(', ');
+            })\
+            """);
+
+    assertThat(starts).isEqualTo("1 10 20, 1 2 3 4");
   }
 
   /**

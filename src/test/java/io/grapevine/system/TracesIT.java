@@ -114,13 +114,13 @@ class TracesIT {
   }
 
   @Test
-  void nothingIsTracedWithoutACollector() throws Exception {
+  void traceIsPassedOnButNotRecordedWithoutACollector() throws Exception {
     ConfigurableApplicationContext requester = start("requester");
     startWorker(requester);
 
     submit(requester, "00-" + TRACE + "-" + CLIENT_SPAN + "-01");
 
-    assertThat(endpointHeard).containsExactly("null");
+    assertThat(endpointHeard).containsExactly("00-" + TRACE + "-" + CLIENT_SPAN + "-01");
     assertThat(spans).isEmpty();
     assertThat(requester.getBeansOfType(Tracer.class)).isEmpty();
   }

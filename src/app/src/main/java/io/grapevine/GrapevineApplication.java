@@ -11,7 +11,7 @@ public final class GrapevineApplication {
   /** Runs one command, or the service until the process is told to stop. */
   public static void main(String[] arguments) {
     int exitCode =
-        new GrapevineCommand(Terminal.ofProcess(), GrapevineService::main).run(arguments);
+        new GrapevineCommand(Terminal.ofProcess(), GrapevineService::start).run(arguments);
     // After a successful start, the threads of the service keep the process alive.
     if (exitCode != 0) {
       System.exit(exitCode);

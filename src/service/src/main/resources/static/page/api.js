@@ -22,11 +22,15 @@ function authorization() {
   return token && { Authorization: 'Bearer ' + token };
 }
 
+/** The address of a resource for a link or a player. It is null after a login, because they cannot send its token. */
+export const plainLink = path => (authorization() ? null : address(path));
+
 /** An answer that is a problem (RFC 9457), or no answer at all, which has the status 0. */
 class Problem extends Error {
   constructor(status, body) {
     super(body.detail || body.title || `The peer answers with status ${status}.`);
     this.status = status;
+    this.type = body.type ?? '';
     this.errors = body.errors ?? [];
   }
 }
@@ -46,11 +50,22 @@ export function address(path, parameters = {}) {
   return ROOT + path + (query.size ? '?' + query : '');
 }
 
+/** Like fetch, which cannot report how many bytes of a body it has sent. */
+const fetchReporting = onProgress => (url, { method, headers, body }) => new Promise((resolve, reject) => {
+  const request = new XMLHttpRequest();
+  request.open(method, url);
+  Object.entries(headers).forEach(([name, value]) => request.setRequestHeader(name, value));
+  request.upload.onprogress = onProgress;
+  request.onload = () => resolve(new Response(request.response || null, { status: request.status, headers: { Date: request.getResponseHeader('Date') } }));
+  request.onerror = request.onabort = reject;
+  request.send(body);
+});
+
 /** The response to a call that succeeds, with its body unread. */
-export async function send(method, path, { parameters, body, headers, signal } = {}) {
+export async function send(method, path, { parameters, body, headers, signal, onProgress } = {}) {
   let response;
   try {
-    response = await fetch(address(path, parameters), {
+    response = await (onProgress ? fetchReporting(onProgress) : fetch)(address(path, parameters), {
       method,
       signal,
       body,
@@ -87,7 +102,7 @@ export async function getText(path, signal) {
   return (await getBlob(path, {}, signal)).text();
 }
 
-/** The first bytes of a payload or a result as text, with its media type, its whole size, and the header that names a file. */
+/** The first bytes of a payload or a result as text, with its media type, its whole size, its digest, and the name of a file. */
 export async function getBeginning(path, signal, most) {
   const read = range => send('GET', path, { signal, headers: { Accept: '*/*', ...range } });
   // Empty content has no range to send.
@@ -95,8 +110,9 @@ export async function getBeginning(path, signal, most) {
   const mediaType = response.headers.get('Content-Type');
   const data = await response.arrayBuffer();
   const size = Number(response.headers.get('Content-Range')?.split('/')[1] ?? data.byteLength);
-  const disposition = /.*filename.*/.exec(response.headers.get('Content-Disposition'))?.[0];
-  return { mediaType, size, disposition, text: decoderFor(mediaType).decode(data) };
+  const name = /filename\*=UTF-8''([^;\s"]+)$/.exec(response.headers.get('Content-Disposition'))?.[1];
+  const digest = /[0-9a-f]{64}/.exec(response.headers.get('ETag'))?.[0];
+  return { mediaType, size, digest, name: name && decodeURIComponent(name), text: decoderFor(mediaType).decode(data) };
 }
 
 /** The decoder for the charset of a media type; UTF-8 if it names none that the browser knows. */

@@ -24,9 +24,9 @@ export function showAttempts(element, path, signal) {
       open: place === 0,
       'data-key': `${attempt.number} ${place === 0}`,
       'data-number': attempt.number,
-      'data-tone': attemptTone(attempt),
+      'data-tone': attemptTone(attempt, job),
       ontoggle: readLogs,
-    }, describe(attempt, job.error, logs.get(attempt.number)))));
+    }, describe(attempt, job, logs.get(attempt.number)))));
   }
 
   async function readLog({ number, end }) {
@@ -51,19 +51,22 @@ export function showAttempts(element, path, signal) {
 }
 
 /** Leaves out a detail that the job's error or the stack trace already has. */
-function describe(attempt, error, log) {
-  const { number, startedAt, endedAt, end, stackTrace, progress } = attempt;
+function describe(attempt, job, log) {
+  const { number, startedAt, endedAt, end, stackTrace, progress, codeVersion } = attempt;
   const detail = end === 'SUCCEEDED' ? '' : attempt.detail.trim();
-  const trace = [detail !== error && !stackTrace?.includes(detail) && detail, stackTrace].filter(Boolean).join('\n\n');
+  const trace = [detail !== job.error && !stackTrace?.includes(detail) && detail, stackTrace].filter(Boolean).join('\n\n');
   return [
-    h('summary', null, h('strong', null, `Attempt ${number}: `), attemptTitle(attempt), ' ',
-      h('span', { class: 'quiet' }, duration(startedAt, endedAt), endedAt && [', ', age(endedAt)])),
-    // Python names the failing line last, and Java names it first.
-    trace && code('Error', trace, trace.startsWith('Traceback')),
+    h('summary', null, h('strong', null, `Attempt ${number}: `), attemptTitle(attempt, job), ' ',
+      h('span', { class: 'quiet' }, duration(startedAt, endedAt), endedAt && [', ', age(endedAt)]),
+      codeVersion && [' ', h('span', { class: 'label' }, `code ${codeVersion}`)]),
+    trace && traceView(trace),
     progress && end !== 'SUCCEEDED' && h('p', { class: 'progress' }, progressBar(progress)),
     log && [h('h2', null, 'Log'), code('Log', log, true)],
   ];
 }
+
+/** Python names the failing line last, and Java names it first. */
+export const traceView = trace => code('Error', trace, trace.startsWith('Traceback'));
 
 function code(name, text, showsEnd) {
   return h('div', { class: showsEnd ? 'code tail' : 'code', 'data-key': name, tabindex: 0, role: 'group', 'aria-label': name }, h('pre', null, text));

@@ -3,8 +3,8 @@
 import { call, decoderFor, get, getBlob } from './api.js';
 import { readItems } from './batch-items.js';
 import { progress } from './batches.js';
-import { downloadButton } from './content.js';
 import { h, render } from './dom.js';
+import { downloadButton } from './files.js';
 import { count, plural } from './format.js';
 import { action, age, duration, errorText, heading, isOpen, jobStatus, labels, problem } from './parts.js';
 import { link } from './router.js';

@@ -3,7 +3,7 @@
 import { get } from './api.js';
 import { progress } from './batches.js';
 import { h, render } from './dom.js';
-import { count } from './format.js';
+import { count, plural } from './format.js';
 import { jobHeads, jobRow } from './jobs.js';
 import { DEAD, isOpen } from './parts.js';
 import { link } from './router.js';
@@ -23,12 +23,17 @@ export function showChildren(element, job, signal) {
 
   return async latest => {
     job = latest;
-    const { total, succeeded, failed, running, lastStep } = job.children;
-    const numbers = { failed, running, [isOpen(job) ? 'waiting' : 'not started']: total - succeeded - failed - running };
-    render(counts, progress({ items: total, succeeded, failed, running }),
-      h('p', null, `${count(succeeded)} of ${count(total)} succeeded`,
+    const { total, succeeded, failed, running, lastStep, codeVersions } = job.children;
+    // A worker may hold a child until a slot is free, so not all of these run.
+    const numbers = { failed, 'at workers': running, [isOpen(job) ? 'waiting' : 'not started']: total - succeeded - failed - running };
+    const hasStepFailed = Boolean(lastStep) && job.status === 'FAILED';
+    // Joining the results is one more step, so only a parent that has succeeded has a bar that is all green.
+    const steps = total + Number(isOpen(job) || (succeeded === total && job.status !== 'SUCCEEDED') || hasStepFailed);
+    render(counts, Object.entries(codeVersions).map(mixedVersions),
+      total > 0 && progress({ items: steps, succeeded, failed: failed + Number(hasStepFailed), running }),
+      h('p', null, total ? `${count(succeeded)} of ${count(total)} succeeded` : isOpen(job) && !lastStep ? 'The children are being made' : 'It has no children',
         Object.entries(numbers).map(([name, number]) => number > 0 && `, ${count(number)} ${name}`),
-        lastStep && [' · ', h('a', { href: link('jobs/' + lastStep) }, 'Last step')]));
+        lastStep && [' · ', h('a', { href: link('jobs/' + lastStep) }, 'Last step'), hasStepFailed && h('span', { class: 'danger' }, ' failed')]));
     if (failed !== shownFailures) {
       const { items, nextCursor } = await get('jobs', { parent, status: DEAD, limit: MAX_FAILED }, signal);
       shownFailures = failed;
@@ -37,4 +42,9 @@ export function showChildren(element, job, signal) {
         nextCursor && h('p', null, h('a', { href: link('jobs', { parent, status: DEAD }) }, 'All failed children')));
     }
   };
+}
+
+function mixedVersions([type, numbers]) {
+  const versions = Object.entries(numbers).map(([version, number]) => `${version} (${plural(number, 'job')})`);
+  return versions.length > 1 && h('p', { class: 'note warn' }, `The children of the type ${type} ran with different code: ${versions.join(', ')}.`);
 }

@@ -1,26 +1,23 @@
 // Payloads and results, shown by their media type. HTML and SVG are shown as text, since they could run in a browser.
 
-import { getBeginning, getBlob } from './api.js';
+import { getBeginning } from './api.js';
 import { h } from './dom.js';
-import { bytes, indentedJson } from './format.js';
+import { essence, fileList, fileView } from './files.js';
+import { indentedJson } from './format.js';
 import { markdown } from './markdown.js';
-import { action } from './parts.js';
 import { csvRows, recordRows, table } from './table.js';
+import { placeOf } from './uploads.js';
 
 /** Most bytes that are fetched, and most characters that are drawn. */
 const MAX_READ = 2000000;
 const MAX_SHOWN = 50000;
 
-const MAX_PICTURE = 10000000;
-const PICTURE = /^image\/(png|jpeg|gif|webp|avif)$/;
 const STREAMS = ['text/event-stream', 'application/x-ndjson', 'application/jsonl'];
 const SEPARATORS = new Map([['text/csv', ','], ['text/tab-separated-values', '\t']]);
 const SUFFIXES = new Map(Object.entries({
   'application/json': '.json', 'application/x-ndjson': '.jsonl', 'text/plain': '.txt', 'text/html': '.html',
   'text/markdown': '.md', 'text/csv': '.csv', 'image/png': '.png', 'image/jpeg': '.jpg', 'application/pdf': '.pdf',
 }));
-
-export const essence = mediaType => (mediaType ?? '').split(';')[0].trim().toLowerCase();
 
 const suffix = mediaType => SUFFIXES.get(essence(mediaType)) ?? '';
 
@@ -29,49 +26,47 @@ const isText = mediaType => /^text\/|(jsonl?|[/+]xml)$/.test(essence(mediaType))
 export const isJson = mediaType => /[/+]json$/.test(essence(mediaType));
 
 /** Whether the peer has answered with the JSON of a value and the list of its files. */
-export const hasFiles = mediaType => essence(mediaType) === 'application/vnd.grapevine.files+json';
+const hasFiles = mediaType => essence(mediaType) === 'application/vnd.grapevine.files+json';
 
-/** Reads the "payload" or the "result" of a job. The member "json" is its text, if that is complete JSON without files. */
-export async function readStored(id, part, signal) {
-  const path = `jobs/${encodeURIComponent(id)}/${part}`;
-  const { mediaType, size, disposition, text } = await getBeginning(path, signal, MAX_READ);
-  const json = isJson(mediaType) && !hasFiles(mediaType) && !disposition && size <= MAX_READ && parsed(text) !== undefined ? text : undefined;
-  return { id, part, path, mediaType, size, disposition, text, json };
+/**
+ * Reads the "payload" or the "result" of a job. The member "json" is its text, if that is complete JSON without files.
+ * A lone file has a "name". Any other value with files has "files", and its "text" has null in their places.
+ */
+export async function readStored(id, part, signal, most = MAX_READ) {
+  const job = 'jobs/' + encodeURIComponent(id);
+  const path = `${job}/${part}`;
+  const stored = { id, part, path, ...await getBeginning(path, signal, most) };
+  const value = isJson(stored.mediaType) && !stored.name && (stored.size <= most || hasFiles(stored.mediaType)) ? parsed(stored.text) : undefined;
+  if (hasFiles(stored.mediaType) && Array.isArray(value?.files)) {
+    const files = JSON.parse(stored.text).files.map(file =>
+      ({ ...file, path: `${job}/files/${encodeURIComponent(file.digest)}?name=${encodeURIComponent(file.name)}` }));
+    return { ...stored, mediaType: value.mediaType, text: JSON.stringify(value.json), files };
+  }
+  return { ...stored, json: value === undefined ? undefined : stored.text };
 }
 
-/** A preview of what "readStored" gives, if it is text or a raster image, and a button that saves all its bytes. */
-export async function preview({ id, part, path, mediaType, size, text }, signal) {
-  if (!size) {
+/** Shows what "readStored" gives, with a download of all its bytes or of each file. */
+export async function preview(stored, signal) {
+  const { id, part, mediaType, size, text, name, files } = stored;
+  if (files) {
+    const named = withFileNames(parsed(text), new Map(files.map(file => [file.place, file.name])));
+    return [named !== null && content(JSON.stringify(named), 'application/json', part === 'payload'), await fileList(files, signal)];
+  }
+  if (!size && !name) {
     return h('p', { class: 'quiet' }, `The ${part} is empty.`);
   }
   return [
-    PICTURE.test(essence(mediaType)) && size <= MAX_PICTURE && await picture(await getBlob(path, {}, signal), `The ${part}`),
-    isText(mediaType) && content(text, mediaType, part === 'payload'),
-    h('p', { class: 'quiet' },
-      downloadButton(`${part}-${id}${suffix(mediaType)}`, () => getBlob(path)),
-      ` ${bytes(size)}, ${essence(mediaType)}`, size > MAX_READ && isText(mediaType) && '. This is a preview.',
-      hasFiles(mediaType) && '. This lists the files, and does not contain them.'),
+    isText(mediaType) && [content(text, mediaType, part === 'payload'), size > MAX_READ && h('p', { class: 'quiet' }, 'This is a preview.')],
+    await fileView({ ...stored, saveAs: name ?? `${part}-${id}${suffix(mediaType)}` }, signal),
   ];
 }
 
-/** With a data URL: a blob URL has the origin of this page, so a document that is opened from it could read the token. */
-async function picture(blob, alt) {
-  const reader = new FileReader();
-  await new Promise(resolve => {
-    reader.onloadend = resolve;
-    reader.readAsDataURL(blob);
-  });
-  return Object.assign(h('img', { class: 'result', alt }), { src: reader.result });
-}
-
-/** A button that saves the blob which a function gives. */
-export function downloadButton(name, read) {
-  return action('Download', async () => {
-    const anchor = h('a', { download: name });
-    anchor.href = URL.createObjectURL(new Blob([await read()], { type: 'application/octet-stream' }));
-    anchor.click();
-    URL.revokeObjectURL(anchor.href);
-  }, { class: 'link' });
+/** A value with "@name" in the place of each file, as the command line writes it. */
+function withFileNames(value, names, place = '') {
+  if (value && typeof value === 'object' && !JSON.isRawJSON?.(value)) {
+    Object.keys(value).forEach(key => (value[key] = withFileNames(value[key], names, place + placeOf(key))));
+  }
+  return names.has(place) ? '@' + names.get(place) : value;
 }
 
 /** A text in its best view, with buttons for the others. */

@@ -4,7 +4,7 @@ import { showActivity } from './activity.js';
 import { call, get, now } from './api.js';
 import { showLatestBatches } from './batches.js';
 import { h, render } from './dom.js';
-import { clock, count, elapsed, milliseconds, plural, span } from './format.js';
+import { clock, count, elapsed, milliseconds, peerName, plural, span } from './format.js';
 import { jobName } from './job-name.js';
 import { emptyJobs, jobHeads, jobRow } from './jobs.js';
 import { every, paced, updates } from './updates.js';
@@ -18,6 +18,7 @@ const MAX_RUNNING = 100;
 const COUNTED = [['waiting', { status: WAITING }], ['scheduled', { status: 'SCHEDULED' }], ['dead', { status: DEAD, retried: 'false' }]];
 const LATEST = 6;
 const SHOWN_PER_MACHINE = 3;
+const MAX_TYPES = 8;
 const MAX_OFF = 24;
 const PAUSE_HOURS = 2;
 const EXAMINATION_PAUSE = 120000;
@@ -121,6 +122,7 @@ function machines(seen, may) {
     return null;
   }
   return [
+    mixedVersions(all),
     h('ul', { class: 'machines', 'aria-label': 'Machines' }, all.map(one => card(one, seen, may)), network.off.slice(0, MAX_OFF).map(offCard)),
     all.every(one => one.self) && !network.off.length && h('div', { class: 'empty' },
       h('p', null, 'This is the only machine. Add others, and each job goes to a free one.'),
@@ -128,13 +130,25 @@ function machines(seen, may) {
   ];
 }
 
+/** Warns of the work types whose workers run different code. Types with the same workers share one warning. */
+function mixedVersions(all) {
+  const versionsOf = type => [...Map.groupBy(all.filter(one => one.codeVersion && one.workTypes.includes(type)), one => one.codeVersion)]
+    .map(([version, workers]) => `${version} on ${workers.map(one => peerName(one.name, one.peerId)).join(', ')}`);
+  const mixed = network.typeNames().filter(type => versionsOf(type).length > 1);
+  return [...Map.groupBy(mixed, type => versionsOf(type).join('; '))].map(([versions, types]) =>
+    h('p', { class: 'note warn' }, `The workers of ${types.join(', ')} run different code: ${versions}.`));
+}
+
 function card(one, { running }, may) {
-  // A parent that waits for its children occupies no machine.
-  const jobs = running.filter(job => job.worker === one.peerId && !job.children);
+  // A parent that waits for its children occupies no machine. If a machine has more jobs than slots, the newest ones wait there.
+  const jobs = running.filter(job => job.worker === one.peerId && !job.children).slice(-(one.load?.slots ?? 0));
   return h('li', { class: 'card', 'data-key': one.peerId },
     h('h2', null, machine(one.peerId, one.name), one.self && h('span', { class: 'tag' }, 'this one')),
     h('p', { class: 'hardware' }, hardware(one.attributes).map(([, text]) => text).filter(Boolean).join(' · ')),
     one.load ? load(one, jobs.length) : h('p', { class: 'quiet' }, 'Accepts jobs, does no work itself'),
+    one.workTypes.length > 0 && h('p', { class: 'types' }, one.workTypes.slice(0, MAX_TYPES).map(type => h('span', { class: 'label' }, type)),
+      one.workTypes.length > MAX_TYPES && h('span', { class: 'hint' }, `and ${one.workTypes.length - MAX_TYPES} more`)),
+    one.codeVersion && h('p', { class: 'hint' }, `Code ${one.codeVersion}`),
     !one.self && one.reach && one.reach.way !== 'DIRECT' && h('p', { class: 'quiet', title: one.reach.detail }, reached(one.reach)),
     one.self && one.load && may('admin') && h('p', { class: 'hint' }, pauseButton(network.pauses.get(one.peerId))),
     h('ul', { class: 'doing' },
@@ -182,7 +196,7 @@ function offCard(one) {
  *
  * @param known jobs that run there: a machine announces its load only now and then
  */
-export function load({ peerId, load: of, workTypes, obstacles = {}, failing = [] }, known = 0) {
+export function load({ peerId, load: of, workTypes, reloadFailure, obstacles = {}, failing = [] }, known = 0) {
   const reasons = [...new Set(Object.values(obstacles))];
   const running = Math.max(of.running, known);
   const pauseEnd = network.pauses.get(peerId);
@@ -195,6 +209,7 @@ export function load({ peerId, load: of, workTypes, obstacles = {}, failing = []
     h('p', null, h('span', { class: 'status', 'data-status': running ? 'RUNNING' : 'QUEUED' }, state.filter(Boolean).join(', '))),
     reasons.length > 0 && h('p', { class: 'danger' }, `No ${Object.keys(obstacles).join(', ')} jobs: ${reasons.join('; ')}.`),
     failing.length > 0 && h('p', { class: 'danger' }, `Keeps failing ${failing.map(({ type }) => type).join(', ')}, and gets only trial jobs.`),
+    reloadFailure && h('p', { class: 'danger' }, `A reload failed, so it runs older code: ${reloadFailure}`),
     h('p', { class: 'meters' }, meter('CPU', of.cpu), meter('Memory', of.memory)),
   ];
 }

@@ -1,7 +1,6 @@
 // Names of jobs. The list of jobs has no payloads, so the web UI asks for the beginning of each payload that it shows.
 
-import { getBeginning } from './api.js';
-import { hasFiles, isJson } from './content.js';
+import { isJson, readStored } from './content.js';
 import { h } from './dom.js';
 import { paced } from './updates.js';
 
@@ -16,28 +15,36 @@ const PAUSE = 200;
 /** Members whose text names a job, the best first. */
 const TELLING = ['name', 'title', 'prompt', 'content', 'input', 'file', 'path', 'url', 'query', 'text', 'message'];
 
-/** By the id of the job; empty for a payload that is private or is not JSON. */
+/** By the id of the job; empty for a payload that is private, or is neither JSON nor files. */
 const names = new Map();
 
-/** The label "name", else a text of the payload; empty if there is none. */
-export function nameOf(job, payload = '') {
-  return job.labels?.name || excerpt(payload) || names.get(job.id) || '';
+/** The number of a child, and the label "name", else the names of the files or a text of the payload; empty if there is none. */
+export function nameOf(job, stored) {
+  const text = job.labels?.name || job.part?.files.join(', ') || ((stored?.json || stored?.name || stored?.files) && describe(stored)) || names.get(job.id) || '';
+  return (numberOf(job) + text).trim();
 }
 
-/** The type and the name for a list. The end of the id stands in for a missing name. */
+const numberOf = job => (job.part?.number > 0 ? `#${job.part.number} ` : '');
+
+const describe = ({ name, files, mediaType, text }) => name
+  ?? (files ? shortened(files.slice(0, MAX_LENGTH).map(file => file.name).join(', ')) : isJson(mediaType) ? excerpt(text) : '');
+
+const shortened = text => (text.length > MAX_LENGTH ? text.slice(0, MAX_LENGTH) + '…' : text);
+
+/** The type and the name for a list. The id stands in for a missing name. */
 export function jobName(job) {
-  const isUnread = !job.labels?.name && !names.has(job.id);
+  const isUnread = !job.labels?.name && !job.part?.files.length && !names.has(job.id);
   if (isUnread) {
     readSoon();
   }
-  return [job.type, ' ', h('span', { class: 'job-name', 'data-unread': isUnread && job.id }, nameOf(job) || '…' + job.id.slice(-6))];
+  return [job.type, ' ', h('span', { class: 'job-name', 'data-unread': isUnread && job.id, 'data-prefix': numberOf(job) }, nameOf(job) || job.id)];
 }
 
 function excerpt(payload) {
   const beginning = payload.slice(0, BEGINNING);
   const member = TELLING.map(name => new RegExp(String.raw`"${name}"\s*:\s*("(?:[^"\\]|\\[^u]|\\u.{4})+)`).exec(beginning)).find(Boolean);
   const text = (member ? JSON.parse(member[1] + '"') : beginning.replace(/["{}]/g, '')).replace(/\s+/g, ' ').trim();
-  return text.length > MAX_LENGTH ? text.slice(0, MAX_LENGTH) + '…' : text;
+  return shortened(text);
 }
 
 let isReading = false;
@@ -53,14 +60,13 @@ const readSoon = paced(async () => {
 }, PAUSE, new AbortController().signal);
 
 async function read(id) {
-  const name = await getBeginning(`jobs/${encodeURIComponent(id)}/payload`, null, BEGINNING)
-    .then(({ mediaType, text }) => (isJson(mediaType) && !hasFiles(mediaType) ? excerpt(text) : '')).catch(() => '');
+  const name = await readStored(id, 'payload', null, BEGINNING).then(describe).catch(() => '');
   names.set(id, name);
   if (names.size > MAX_REMEMBERED) {
     names.delete(names.keys().next().value);
   }
   for (const element of document.querySelectorAll(`[data-unread="${CSS.escape(id)}"]`)) {
     delete element.dataset.unread;
-    element.textContent = name || element.textContent;
+    element.textContent = name ? element.dataset.prefix + name : element.textContent;
   }
 }

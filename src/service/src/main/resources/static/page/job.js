@@ -1,16 +1,16 @@
 // One job: why it has failed, its input and its result, and what happened to it.
 
 import { call, follow, get } from './api.js';
-import { showAttempts } from './attempts.js';
+import { showAttempts, traceView } from './attempts.js';
 import { showChildren } from './children.js';
-import { hasFiles, preview, readStored } from './content.js';
+import { preview, readStored } from './content.js';
 import { announce, h, render } from './dom.js';
 import { clock, milliseconds, span, words } from './format.js';
 import { jobName, nameOf } from './job-name.js';
 import { every, paced } from './updates.js';
 import { network } from './network.js';
 import {
-  action, age, dueAt, duration, facts, heading, isOpen, isRetriable, jobStatus, labels, machine, problem, startedAttempts, STATUS_TEXT, timesOf,
+  action, age, copyable, dueAt, duration, facts, heading, isOpen, isRetriable, jobStatus, labels, machine, problem, startedAttempts, STATUS_TEXT, timesOf,
 } from './parts.js';
 import { curlButton, optionsOf, requestBody } from './request.js';
 import { link } from './router.js';
@@ -77,16 +77,15 @@ export async function show({ element, id, signal, may }) {
   network.whenRead().then(() => job && draw());
 
   async function readInput() {
-    const stored = await readStored(id, 'payload', signal);
-    payload = stored.json;
+    payload = await readStored(id, 'payload', signal);
     draw();
-    return [await preview(stored, signal), payload && curlButton(async () => requestBody(job.type, payload, await optionsOf(job)))];
+    return [await preview(payload, signal), payload.json && curlButton(async () => requestBody(job.type, payload.json, await optionsOf(job)))];
   }
 
   /** The job names the media type also if the download does not, as for an unknown charset. */
   async function readResult() {
     const stored = await readStored(id, 'result', signal);
-    return preview(hasFiles(stored.mediaType) ? stored : { ...stored, mediaType: job.result.mediaType }, signal);
+    return preview(stored.files ? stored : { ...stored, mediaType: job.result.mediaType }, signal);
   }
 
   /** An open job is followed, from its beginning: the entries have numbers, so that none counts twice. */
@@ -159,7 +158,7 @@ async function showRelated(element, job, signal) {
     list('After this job', successors.items, successors.nextCursor && h('a', { href: link('jobs', { after: job.id }) }, 'Show all'))));
 }
 
-const jobLink = id => h('a', { href: link('jobs/' + id), title: id }, h('code', null, '…' + id.slice(-8)));
+const jobLink = id => h('a', { href: link('jobs/' + id) }, h('code', null, id));
 
 const isTemporary = failure => failure.status === 0 || failure.status >= 500;
 
@@ -182,7 +181,7 @@ function summary(job) {
   const { waited, worked } = timesOf(job);
   const due = dueAt(job);
   // The job's error is only one line. The rest is shown with its attempt, or here if there is none.
-  const error = startedAttempts(job).length ? job.error : job.failure?.detail;
+  const error = startedAttempts(job).length || job.failure?.job ? job.error : job.failure?.detail;
   return [
     h('p', { class: 'summary' }, jobStatus(job), due && [' ', age(due)],
       job.finishedAt && [' after ', duration(job.submittedAt, job.finishedAt), ', ', age(job.finishedAt)],
@@ -192,10 +191,27 @@ function summary(job) {
       job.retriedBy && [' · Retried by ', jobLink(job.retriedBy)],
       labels(job.labels)),
     error && job.status !== 'RUNNING' && h('div', { class: 'note bad error' }, withNames(error, job)),
+    job.failure?.job && failedPart(job.failure),
+    job.status === 'FAILED' && !job.children && replayHint(job),
     job.waitsFor && !(job.retrying && due) && h('p', { class: 'note warn', role: 'status' }, job.waitsFor),
     job.outcomeOnly && h('p', { class: 'note warn' }, machine(job.requester, job.requesterName),
       ' accepted the job. It cannot be reached, or the job is that of another client. Only its outcome is known here.'),
   ];
+}
+
+/** The last line of the detail names the part and its machine. */
+function failedPart({ job, detail, stackTrace }) {
+  return h('div', { class: 'attempt' },
+    h('p', null, detail.split('\n').at(-1), ' ', h('a', { class: 'link', href: link('jobs/' + job) }, 'Open the failed part')),
+    stackTrace && traceView(stackTrace));
+}
+
+/** Only a traceback proves that a job is a Python task. */
+function replayHint({ id, type, parent, attempts }) {
+  const isPython = attempts.some(attempt => attempt.stackTrace?.includes('Traceback'));
+  return (isPython || parent) && h('div', null,
+    h('p', { class: 'hint' }, isPython ? 'Replay it' : 'If this is a Python task, replay it', ' on your machine with the same arguments and files, for example in a debugger:'),
+    copyable(`${type.replace(/[^\w.]/g, '_')}.replay("${id}")`));
 }
 
 /** Texts of peers name workers by the end of their ids. */

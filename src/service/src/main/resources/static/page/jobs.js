@@ -47,7 +47,7 @@ export function jobRow(job) {
     h('span', { class: 'where' }, peerName(job.workerName, job.worker), tries > 1 && h('span', { class: 'tries' }, `${tries} attempts`)),
     h('span', { class: 'notes', title: [error, ...labels].filter(Boolean).join('\n') },
       error && h('span', { class: job.status !== 'CANCELLED' && 'danger' }, error),
-      job.children && h('span', { class: 'label' }, `${count(job.children.succeeded)} of ${count(job.children.total)} children`),
+      job.children?.total > 0 && h('span', { class: 'label' }, `${count(job.children.succeeded)} of ${count(job.children.total)} children`),
       job.progress && h('span', null, progressBar(job.progress)),
       labels.map(text => h('span', { class: 'label' }, text))),
     h('span', { class: 'took' }, waited),

@@ -28,6 +28,7 @@ export async function show({ element, id, signal, may }) {
         ...hardware(one?.attributes ?? {}),
         ['Attributes', one && attributes(one)],
         ['Work types', one?.workTypes.length > 0 && one.workTypes.map(type => h('a', { class: 'label', href: link('new', { type }) }, type))],
+        ['Code version', one?.codeVersion],
         ['Last seen', known?.lastSeen && (known.self ? 'this peer answers' : age(known.lastSeen))],
         ['Connection', one?.reach && [reached(one.reach), '. ', one.reach.detail]],
         ['Version', one?.version],
@@ -75,11 +76,11 @@ function lastFailure({ type, lastJob, lastError }) {
   return lastError ? h('p', { class: 'note bad' }, h('a', { href: link('jobs/' + lastJob) }, `Last error in ${type}`), ': ', lastError) : null;
 }
 
-const HARDWARE = ['name', 'cpus', 'memory-mb', 'gpus', 'gpu-model', 'os', 'arch'];
+const SHOWN_ELSEWHERE = ['name', 'cpus', 'memory-mb', 'gpus', 'gpu-model', 'os', 'arch', 'code-version', 'reload-failure'];
 
 /** The attributes that the operator has added, which jobs can require; null if there are none. */
 function attributes(one) {
-  const added = Object.entries(one.attributes).filter(([name]) => !HARDWARE.includes(name));
+  const added = Object.entries(one.attributes).filter(([name]) => !SHOWN_ELSEWHERE.includes(name));
   return added.length ? added.map(([name, value]) => h('span', { class: 'label' }, `${name}=${value}`)) : null;
 }
 

@@ -67,7 +67,8 @@ export function duration(start, end) {
 export function timesOf(job) {
   const attempts = startedAttempts(job);
   const time = now();
-  const end = Date.parse(job.finishedAt) || time;
+  // The time in which children run is neither waiting nor work of their parent.
+  const end = Date.parse(job.children ? attempts.at(-1)?.endedAt ?? job.submittedAt : job.finishedAt) || time;
   const due = Math.max(Date.parse(job.submittedAt), Date.parse(job.runAt) || 0);
   // "Run now" lets a job start before it is due.
   const start = Math.min(due, Date.parse(attempts[0]?.startedAt) || end);
@@ -75,7 +76,7 @@ export function timesOf(job) {
   const shown = (length, grows) => (grows ? duration(new Date(time - length).toJSON()) : span(length));
   return {
     waited: start < end && shown(end - start - work, isOpen(job) && job.status !== 'RUNNING'),
-    worked: attempts.length > 0 && shown(work, job.status === 'RUNNING'),
+    worked: attempts.length > 0 && shown(work, job.status === 'RUNNING' && !job.children),
   };
 }
 

@@ -3,11 +3,13 @@
 // The schema may come from a hostile worker. So its patterns are never run, and references are followed only a few times.
 
 import { h } from './dom.js';
+import { fileControl, placeOf } from './uploads.js';
 
 const LONG_TEXT = 200;
 const MAX_FIELDS = 100;
 const MAX_OPTIONS = 1000;
 const MAX_DEPTH = 5;
+const FILE_FORMATS = ['path', 'file-path', 'binary'];
 
 const object = value => (typeof value === 'object' && value !== null && !Array.isArray(value) ? value : {});
 const array = value => (Array.isArray(value) ? value : []);
@@ -48,22 +50,34 @@ export function skeleton(part, root = part, depth = 0, budget = { left: MAX_FIEL
     : usual ?? options[0] ?? new Map([['string', ''], ['integer', 0], ['number', 0], ['boolean', false]]).get(type);
 }
 
+/** Whether a schema asks for one "file" or a "list" of files; false if it asks for neither. */
+export function fileKind(part, root = part) {
+  const isFile = one => FILE_FORMATS.includes(one?.format);
+  const takesFile = one => isFile(one) || (array(one.anyOf).some(isFile) && one.anyOf.every(choice => isFile(choice) || choice?.type === 'null'));
+  const schema = simplified(part, root);
+  return takesFile(schema) ? 'file' : schema.type === 'array' && takesFile(simplified(schema.items, root)) && 'list';
+}
+
 /** Whether a form can be made: the payload is an object with members that are known. */
 export const hasForm = schema => Object.keys(simplified(schema, schema).properties).length > 0;
 
 /**
- * The fields, and what they hold.
+ * The fields, and what they hold. The fields for files keep theirs in the given map; see uploads.js.
  *
  * @return {{element, text: function(): string, mark: function(string, string): boolean}} text gives the payload as JSON, and
  *   throws a SyntaxError if a field that takes JSON holds none; mark shows an error at the member that a JSON pointer
  *   names, if there is one
  */
-export function form(root, example) {
+export function form(root, example, files = new Map()) {
   const schema = simplified(root, root);
   const given = object(example);
   const budget = { left: MAX_FIELDS };
   const fields = Object.entries(schema.properties).map(([name, part]) => {
     const [member, isRequired] = [simplified(part, root), schema.required.includes(name)];
+    const kind = fileKind(part, root);
+    if (kind) {
+      return field(name, member, undefined, isRequired, id => fileControl(id, files, placeOf(name), kind === 'list', isRequired));
+    }
     const shape = isRequired && ['array', 'object'].includes(member.type) ? skeleton(part, root, 0, budget) : undefined;
     return field(name, member, Object.hasOwn(given, name) ? given[name] : shape, isRequired);
   });
@@ -93,9 +107,9 @@ export function form(root, example) {
   };
 }
 
-function field(name, schema, value, isRequired) {
+function field(name, schema, value, isRequired, makeControl = control) {
   const id = 'field-' + (name || 'further');
-  const [input, read] = control(id, schema, value, isRequired);
+  const [input, read, note] = makeControl(id, schema, value, isRequired);
   const fault = h('span', { class: 'failure', id: id + '-fault' });
   input.setAttribute('aria-describedby', `${id}-hint ${id}-fault`);
   return {
@@ -104,6 +118,7 @@ function field(name, schema, value, isRequired) {
     element: h('div', { class: input.type === 'checkbox' ? 'field check' : 'field' },
       h('label', { for: id }, name || 'More', isRequired && h('span', { class: 'quiet' }, ' (required)')),
       input,
+      note,
       h('span', { class: 'hint', id: id + '-hint' }, schema.description),
       fault),
     mark(text) {

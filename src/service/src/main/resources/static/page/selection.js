@@ -41,7 +41,7 @@ export class Selection {
       }
       this.draw();
     };
-    return h('input', { type: 'checkbox', 'aria-label': `Select ${job.type} ${job.id.slice(-6)}`, checked: this.#ids.has(job.id), onchange });
+    return h('input', { type: 'checkbox', 'aria-label': `Select ${job.type} ${job.id}`, checked: this.#ids.has(job.id), onchange });
   }
 
   draw() {

@@ -1,17 +1,22 @@
-// A new job: the payload by a form, as JSON or as a file, and the options that few jobs need.
+// A new job: the payload by a form or as JSON, its files, and the options that few jobs need.
 
 import { call, get, getBlob, uniqueKey } from './api.js';
-import { essence, hasFiles, readStored } from './content.js';
+import { readStored } from './content.js';
 import { h, render } from './dom.js';
+import { essence } from './files.js';
 import { bytes, exactly, hash, indentedJson, milliseconds } from './format.js';
 import { network } from './network.js';
-import { heading, problem } from './parts.js';
+import { heading, problem, progressBar } from './parts.js';
 import { curlButton, optionsOf, optionsQuery, requestBody } from './request.js';
 import { link, replace } from './router.js';
-import { checkedJson, form, hasForm, skeleton } from './schema-form.js';
+import { checkedJson, fileKind, form, hasForm, skeleton } from './schema-form.js';
+import { fileControl, fileNames, filesIn, multipart } from './uploads.js';
 
 /** The media type of a payload that another job has yet to deliver. */
 const PENDING = 'application/vnd.grapevine.pending';
+
+/** The media type of a form that was sent as plain fields, for example by curl. */
+const FIELDS = 'application/vnd.grapevine.fields+json';
 
 /** The media types of payloads that a single job cannot be submitted with, such as the items of a batch. */
 const INTERNAL = /^application\/(x-ndjson|vnd\.grapevine\.(?!fields|arguments))/;
@@ -26,15 +31,21 @@ export async function show({ element, parameters, signal, may }) {
   const earlier = parameters.from ? await earlierJob(parameters.from, signal) : null;
   const name = earlier?.type || parameters.type || (names.includes('echo') ? 'echo' : names[0]) || 'echo';
   const type = network.types.find(one => one.name === name);
-  const isFile = earlier ? Boolean(earlier.file) : Boolean(type?.payloadSchema?.contentMediaType);
-  const payload = isFile ? fileField(name, earlier?.file)
-    : earlier?.options.payloadFrom ? pendingField() : editor(type?.payloadSchema, type?.example, earlier?.payload);
+  const files = new Map(earlier?.files?.map(file => [file.place, file]));
+  const payload = payloadField(type, earlier, files);
   const options = optionFields(earlier?.options ?? {});
-  const failure = h('div');
+  const [failure, progress] = [h('div'), h('span', { class: 'progress' })];
   // The same key for each try of the same request, so that a job is submitted once even if its answer was lost.
   const key = uniqueKey();
 
-  const body = () => requestBody(name, payload.text(), options.read());
+  const body = () => {
+    if (files.size) {
+      throw new Error(`This job has files. To submit it from a terminal, use: grapevine submit ${name} NAME=@FILE`);
+    }
+    return requestBody(name, payload.text(), options.read());
+  };
+  const onProgress = ({ loaded, total }) =>
+    render(progress, progressBar({ percent: Math.floor(100 * loaded / total), message: `of ${bytes(total)} uploaded` }));
   const button = h('button', { type: 'submit', class: 'button' }, 'Submit');
 
   async function submit(event) {
@@ -42,19 +53,17 @@ export async function show({ element, parameters, signal, may }) {
     button.disabled = true;
     render(failure);
     try {
-      const [path, content, mediaType, disposition] = isFile ? await payload.request(options.read()) : ['jobs', body(), 'application/json'];
-      const identity = isFile ? [path, content.name, content.size, content.lastModified].join() : content;
-      const headers = { 'Idempotency-Key': key + hash(identity), 'Content-Type': mediaType, ...(disposition && { 'Content-Disposition': disposition }) };
-      const job = await call('POST', path, { body: content, headers });
+      const job = await post({ type: name, json: payload.text(), files, options: options.read(), earlier, key, onProgress });
       if (job.duplicate && job.uniqueKey) {
         render(failure, h('p', { class: 'note warn', role: 'alert' }, 'No job was created, because ',
           h('a', { href: link('jobs/' + job.id) }, 'a waiting job'), ' has this unique key. Cancel that job, or remove the key under Options.'));
-      } else {
+      } else if (!signal.aborted) {
         location.hash = link('jobs/' + job.id);
       }
     } catch (wrong) {
       render(failure, complaint(wrong, payload));
     }
+    render(progress);
     button.disabled = false;
   }
 
@@ -69,41 +78,78 @@ export async function show({ element, parameters, signal, may }) {
       payload.element,
       options.element,
       failure,
-      h('div', { class: 'actions' }, button),
-      !isFile && curlButton(body)));
+      h('div', { class: 'actions' }, button, progress),
+      !payload.isFile && !earlier?.mediaType && curlButton(body)));
 }
 
-/** A job that is to run again with changes. It has a "file" in place of a "payload" if that is not JSON, or too large to edit. */
+/** Submits a job as JSON, as a form if it has files, or else with the media type of the job that it copies. */
+async function post({ type, json, files, options, earlier, key, onProgress }) {
+  const entries = json ? filesIn(json, files) : [];
+  const identity = JSON.stringify([json, options, entries.map(([place, file]) => [place, file.name, file.size, file.lastModified])]);
+  const headers = { 'Idempotency-Key': key + hash(identity) };
+  const upload = (body, mediaType = body.type) =>
+    call('POST', `queues/${encodeURIComponent(type)}/jobs?${optionsQuery(options)}`, { body, headers: { ...headers, 'Content-Type': mediaType }, onProgress });
+  if (!entries.length) {
+    return earlier?.raw ? upload(await getBlob(earlier.raw.path), earlier.raw.mediaType)
+      : earlier?.mediaType ? upload(json, earlier.mediaType) : call('POST', 'jobs', { body: requestBody(type, json, options), headers });
+  }
+  const uploadForm = all => upload(multipart(json, all, essence(earlier?.mediaType) === FIELDS));
+  const withBytes = async ([place, file]) => [place, file.digest ? new File([await getBlob(file.path)], file.name, { type: file.mediaType }) : file];
+  // An administrator may read the files of another client, but cannot refer to them.
+  return uploadForm(entries).catch(async wrong =>
+    (wrong.type?.endsWith('unknown-file') ? uploadForm(await Promise.all(entries.map(withBytes))) : Promise.reject(wrong)));
+}
+
+/**
+ * A job that is to run again with changes. Its input is a "payload" of JSON, with a "mediaType" if that is a special one,
+ * and "files". Other content, and JSON that is too large to edit, is "raw". It has no input if that is gone.
+ */
 async function earlierJob(id, signal) {
   const path = 'jobs/' + encodeURIComponent(id);
-  const [job, stored] = await Promise.all([get(path, {}, signal), readStored(id, 'payload', signal)]);
+  const [job, stored] = await Promise.all([get(path, {}, signal),
+    readStored(id, 'payload', signal).catch(wrong => (wrong.status === 410 ? {} : Promise.reject(wrong)))]);
   if (job.type === 'inference' && job.requirements) {
     // The peer derives the model anew from the payload, which the user may change.
     job.requirements.hard = job.requirements.hard.filter(one => one.attribute !== 'model');
   }
   const options = await optionsOf(job);
-  if (essence(stored.mediaType) === PENDING) {
+  const isPiped = stored.mediaType?.includes('piped=true');
+  // A form cannot say that it is the result of another job.
+  if (essence(stored.mediaType) === PENDING || (isPiped && stored.files && job.payloadFrom)) {
     return { type: job.type, options: { ...options, payloadFrom: job.payloadFrom } };
   }
-  const isEditable = stored.json && essence(stored.mediaType) === 'application/json';
-  return { type: job.type, options, ...(isEditable ? { payload: stored.json } : { file: stored }) };
+  return { type: job.type, options, ...(stored.path && inputOf(stored, isPiped)) };
 }
 
-/** The field for a raw payload. "request" gives the path, the body, the media type and the disposition of the call that submits it. */
-function fileField(type, earlier) {
-  const isKept = Boolean(earlier) && !INTERNAL.test(earlier.mediaType);
-  const input = h('input', { id: 'file', type: 'file', required: !isKept });
+function inputOf(stored, isPiped) {
+  const { name, files, json, text, mediaType } = stored;
+  if (name) {
+    return { isFile: true, files: [{ ...stored, place: '' }] };
+  }
+  if (INTERNAL.test(mediaType)) {
+    return { isFile: true };
+  }
+  return files || (json && essence(mediaType) === 'application/json')
+    ? { payload: text, files, mediaType: isPiped || essence(mediaType) === FIELDS ? mediaType : undefined }
+    : { isFile: true, raw: stored };
+}
+
+function payloadField(type, earlier, files) {
+  // The schema describes neither a piped result, which is only the first argument, nor the texts of a plain form.
+  const schema = earlier?.mediaType ? undefined : type?.payloadSchema;
+  const kind = earlier?.isFile ? 'file' : !earlier?.payload && (schema?.contentMediaType ? 'file' : fileKind(schema));
+  return earlier?.options.payloadFrom ? pendingField()
+    : kind ? fileField(files, kind === 'list', !earlier?.raw && !schema?.anyOf, earlier?.raw) : editor(schema, type?.example, earlier?.payload, files);
+}
+
+/** The field for a payload that is nothing but a file, or a list of files. */
+function fileField(files, isList, isRequired, raw) {
+  const [input, read, note] = fileControl('file', files, '', isList, isRequired);
   return {
-    element: h('div', { class: 'field' }, h('label', { for: 'file' }, 'File'), input, isKept && h('span', { class: 'hint' },
-      `The copy keeps its input (${bytes(earlier.size)}, ${essence(earlier.mediaType)}) unless you choose a file.`),
-    hasFiles(earlier?.mediaType) && h('span', { class: 'hint' }, 'The input is JSON with files, which this page cannot copy.')),
-    async request(options) {
-      const path = `queues/${encodeURIComponent(type)}/jobs?${optionsQuery(options)}`;
-      const [file] = input.files;
-      // The type of a blob is in lower case, which would change the parameters of a media type.
-      return file ? [path, file, file.type || 'application/octet-stream']
-        : [path, await getBlob(earlier.path), earlier.mediaType, earlier.disposition];
-    },
+    element: h('div', { class: 'field' }, h('label', { for: 'file' }, isList ? 'Files' : 'File'), input, note, raw && h('span', { class: 'hint' },
+      `The copy keeps its input (${bytes(raw.size)}, ${essence(raw.mediaType)}) unless you choose a file.`)),
+    isFile: true,
+    text: () => read() ?? 'null',
     mark: () => false,
   };
 }
@@ -137,27 +183,28 @@ function isSameJson(one, other) {
  * The payload as a form where the schema allows one, and always as JSON. It begins with the payload of an earlier job, or
  * else with the example. An earlier payload that the form would change, such as a long number, begins as JSON.
  */
-function editor(schema, example, earlier) {
+function editor(schema, example, earlier, files) {
   const first = indentedJson(earlier ?? JSON.stringify(example ?? (hasForm(schema) ? {} : skeleton(schema) ?? {})));
   const area = h('textarea', { id: 'payload', class: 'json', rows: Math.min(16, first.split('\n').length + 2), spellcheck: 'false', value: first });
-  const raw = h('div', { class: 'field' }, h('label', { for: 'payload' }, 'Payload'), area);
+  const raw = () => h('div', { class: 'field' }, h('label', { for: 'payload' }, 'Payload'), area,
+    files.size > 0 && h('span', { class: 'hint' }, `Each of these files is sent as long as its null stays in its place: ${fileNames([...files.values()])}.`));
   // An untouched copy keeps its bytes, without the indentation that was added for reading.
   const rawText = () => (earlier && area.value === first ? earlier : checkedJson(area.value));
   if (!hasForm(schema)) {
-    return { element: raw, text: rawText, mark: () => false };
+    return { element: raw(), text: rawText, mark: () => false };
   }
-  let fields = form(schema, JSON.parse(first));
+  let fields = form(schema, JSON.parse(first), files);
   let isRaw = earlier !== undefined && !isSameJson(earlier, fields.text());
-  const place = h('div', null, isRaw ? raw : fields.element);
+  const place = h('div', null, isRaw ? raw() : fields.element);
   const toggle = h('button', { type: 'button', class: 'link', onclick: swap }, isRaw ? 'Edit as a form' : 'Edit as JSON');
   function swap() {
     try {
       if (isRaw) {
-        fields = form(schema, JSON.parse(area.value, exactly));
+        fields = form(schema, JSON.parse(area.value, exactly), files);
         place.replaceChildren(fields.element);
       } else {
         area.value = indentedJson(fields.text());
-        place.replaceChildren(raw);
+        place.replaceChildren(raw());
       }
       isRaw = !isRaw;
       toggle.textContent = isRaw ? 'Edit as a form' : 'Edit as JSON';

@@ -27,7 +27,7 @@ const OUTCOMES = { SUCCEEDED: 'succeeded', CANCELLED: 'stopped', HANDED_BACK: 's
  * One bar for each attempt of a job. The end of a bar that still grows is Infinity. "next" is the bar that took over
  * from this one, and "previous" the reverse.
  */
-export function attemptBars(job) {
+export function attemptBars(job, bids = []) {
   // A busy worker often declines an award, which is neither work nor a failure.
   const attempts = (job.attempts ?? []).filter(attempt => attempt.end !== 'DECLINED' || attempt.startedAt);
   const bars = attempts.map(attempt => ({
@@ -36,12 +36,39 @@ export function attemptBars(job) {
     attempt,
     machine: attempt.worker,
     machineName: attempt.workerName,
+    load: bids.find(bid => bid.award === attempt.award && bid.worker === attempt.worker)?.load,
     start: Date.parse(attempt.awardedAt),
     end: Date.parse(attempt.endedAt ?? job.finishedAt) || Infinity,
-    outcome: attempt.end ? OUTCOMES[attempt.end] ?? 'failed' : job.finishedAt ? 'stopped' : 'running',
+    outcome: attempt.end === 'SUCCEEDED' && job.children ? 'split'
+      : attempt.end ? OUTCOMES[attempt.end] ?? 'failed' : job.finishedAt ? 'stopped' : 'running',
   }));
   bars.forEach((bar, place) => Object.assign(bar, { previous: bars[place - 1], next: bars[place + 1] }));
   return bars;
+}
+
+/**
+ * Shortens bars, so that a machine has no more of one work type at once than it has slots. An attempt lasts longer than
+ * its run, because a worker holds its next jobs while it is busy, and a result travels after its slot is free. The
+ * requester does not record when a run begins, so such a bar begins where the one before it ends. Attempts that still
+ * wait for a slot, or never got one, are left out.
+ */
+export function inSlots(bars) {
+  const begun = bars.filter(bar => bar.attempt.end !== 'NOT_BEGUN');
+  // The end of a lost attempt does not tell how long it had its slot.
+  const runs = begun.filter(bar => bar.load && (bar.outcome !== 'failed' || bar.attempt.end === 'WORK_FAILED'));
+  runs.forEach(bar => (bar.start = Date.parse(bar.attempt.awardedAt)));
+  for (const group of Map.groupBy(runs, bar => `${bar.machine} ${bar.job.type}`).values()) {
+    // The load of a busy worker has a slot for each job that it holds, so only one with room has the true number.
+    const slots = group.reduce((most, { load }) => (load.running < load.slots ? Math.max(most, load.slots) : most), 0)
+      || group.reduce((least, { load }) => Math.min(least, load.slots), Infinity);
+    const freeAt = Array(Math.min(slots, group.length)).fill(-Infinity);
+    for (const bar of group.sort((one, other) => one.end - other.end || one.start - other.start)) {
+      const [free] = freeAt.splice(Math.max(0, freeAt.findLastIndex(time => time <= bar.start)), 1);
+      bar.start = Math.max(bar.start, free);
+      freeAt.push(bar.end);
+    }
+  }
+  return begun.filter(bar => bar.start < Infinity);
 }
 
 /** The times in which a job waited at its requester: before its first attempt, between two, and after the last. */
@@ -62,7 +89,7 @@ export function waitBars(job) {
  */
 export function stack(bars, machines, first) {
   const lanes = new Map(machines.map(({ peerId, name }) => [peerId, { id: peerId, name, bars: [], freeAt: [] }]));
-  for (const bar of bars.toSorted((one, other) => one.start - other.start)) {
+  for (const bar of bars.toSorted((one, other) => one.start - other.start || one.end - other.end)) {
     if (!lanes.has(bar.machine)) {
       lanes.set(bar.machine, { id: bar.machine, bars: [], freeAt: [] });
     }

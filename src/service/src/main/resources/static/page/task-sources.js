@@ -3,11 +3,12 @@
 import { get, now } from './api.js';
 import { h, render } from './dom.js';
 import { count } from './format.js';
+import { nameOf } from './job-name.js';
 import { every, paced, updates } from './updates.js';
 import { network } from './network.js';
 import { isOpen, OUTCOMES } from './parts.js';
 import { link } from './router.js';
-import { attemptBars, extent } from './task-layout.js';
+import { attemptBars, extent, inSlots } from './task-layout.js';
 import { TaskStream } from './task-stream.js';
 
 const MAX_JOBS = 10000;
@@ -52,10 +53,10 @@ class JobList {
   }
 
   /** Keeps only what a task stream needs of a job. Answers overtake each other, so a job that is over stays so. */
-  put({ id, type, labels, status, finishedAt, attempts, children }) {
+  put({ id, type, labels, status, finishedAt, attempts, bids, children, part }) {
     if (!this.#jobs.get(id)?.isOver) {
-      const job = { id, type, labels, finishedAt, status, attempts, parent: this.#filter.parent };
-      this.#jobs.set(id, { isOver: !isOpen({ status }), bars: attemptBars(job), asParent: children && job });
+      const job = { id, type, labels, finishedAt, status, attempts, children, part, parent: this.#filter.parent };
+      this.#jobs.set(id, { isOver: !isOpen({ status }), bars: attemptBars(job, bids), asParent: children && job });
     }
     // Sorting is too slow for each new job.
     if (this.#jobs.size > MAX_JOBS + PAGE_FURTHER) {
@@ -143,7 +144,7 @@ export function showRecentWork(element, period, signal) {
   const note = h('p', { class: 'hint' });
   const allBars = () => [jobs, ...[...parents.values()].map(one => one.children)].flatMap(list => list.bars);
   const draw = paced(() => {
-    const bars = allBars();
+    const bars = inSlots(allBars());
     latestStart = startOfLatestActivity(bars);
     element.hidden = !bars.length;
     stream.show(bars, network.machines.filter(one => one.load));
@@ -202,11 +203,11 @@ function periodChoice(period, choose) {
 /** Shows the children of a job or batch in an element. The stream of all jobs leaves children out, so they are polled. */
 export function showChildTimeline(element, parent, isParentOpen, signal) {
   let children = new JobList({ parent }, signal);
-  const stream = new TaskStream(signal, { targetOf: job => [`${job.type} …${job.id.slice(-6)}`, 'jobs/' + job.id] });
+  const stream = new TaskStream(signal, { targetOf: job => [`${job.type} ${nameOf(job) || job.id}`, 'jobs/' + job.id] });
   const note = h('p', { class: 'hint' });
   let isComplete = false;
   const draw = () => {
-    const { bars } = children;
+    const bars = inSlots(children.bars);
     element.hidden = !bars.length;
     stream.show(bars);
     render(note, children.size >= MAX_JOBS && `The timeline has only the latest ${count(MAX_JOBS)} children.`);

@@ -20,7 +20,7 @@ const HINT = matchMedia('(pointer: coarse)').matches
   : 'Point at a bar or use the arrow keys for details. Drag to zoom.';
 
 const DARK = matchMedia('(prefers-color-scheme: dark)');
-const OUTCOME_COLOURS = { succeeded: '--good', running: '--accent', failed: '--bad', stopped: '--quiet', waiting: '--quiet' };
+const OUTCOME_COLOURS = { succeeded: '--good', running: '--accent', failed: '--bad', split: '--quiet', stopped: '--quiet', waiting: '--quiet' };
 
 export class TaskStream {
   element;
@@ -283,11 +283,11 @@ export class TaskStream {
 /** Hue and lightness come from the name, so a type has the same colour at each visit. Red is left to failures. */
 const typeColour = type => `oklch(${(DARK.matches ? 64 : 38) + hash(type) % 3 * 10}% 0.13 ${70 + hash(type) % 260})`;
 
-const endOf = bar => (bar.outcome !== 'succeeded' && bar.attempt?.end ? words(bar.attempt.end) : bar.outcome);
+const endOf = bar => (bar.attempt?.end && bar.attempt.end !== 'SUCCEEDED' ? words(bar.attempt.end) : bar.outcome);
 
 function laneName({ id, name, height, boxes }, isOneJob) {
   const number = outcome => boxes.filter(box => box.bar.outcome === outcome).length;
-  const counts = [['failed', number('failed')], ['done', number('succeeded')]].filter(([, amount]) => amount);
+  const counts = [['failed', number('failed')], ['done', number('succeeded') + number('split')]].filter(([, amount]) => amount);
   return h('li', { 'data-key': id, style: { height: `${height}px` } }, machine(id, name),
     !isOneJob && h('span', { class: 'quiet' }, counts.map(([text, amount]) => `${count(amount)} ${text}`).join(', ')));
 }

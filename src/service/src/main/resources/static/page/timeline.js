@@ -165,7 +165,8 @@ function considered(bids) {
       h('td', null, VERDICT_TEXT[bid.verdict]))))));
 }
 
-export const attemptTone = ({ end }) => (!end ? 'now' : end === 'SUCCEEDED' ? 'good' : 'bad');
+/** The attempt of a parent only makes its children, so its success says nothing about the job. */
+export const attemptTone = ({ end }, job) => (!end ? 'now' : end !== 'SUCCEEDED' ? 'bad' : job.children ? null : 'good');
 
 const contactText = (contact, since) => ({
   SILENT: since && `has been silent since ${clock(since)}`,
@@ -173,16 +174,16 @@ const contactText = (contact, since) => ({
   RESULT_WAITING: 'keeps the result until the requester has room for it',
 })[contact] ?? 'works on it';
 
-export const attemptTitle = ({ worker, workerName, startedAt, end, contact, silentSince }) => [machine(worker, workerName), ' ',
-  end === 'DECLINED' && startedAt ? 'could not continue the job'
+export const attemptTitle = ({ worker, workerName, startedAt, end, contact, silentSince }, job) => [machine(worker, workerName), ' ',
+  end === 'DECLINED' && startedAt ? 'could not continue the job' : end === 'SUCCEEDED' && job.children ? 'split the job into children'
     : end ? END_TEXT[end] ?? words(end) : startedAt ? contactText(contact, silentSince) : 'was chosen and is being dialled'];
 
 function attempt(job, event, isSent) {
   const bids = (job.bids ?? []).filter(bid => bid.award === event.award);
   const made = job.attempts?.find(one => one.award === event.award);
   const isOver = Boolean(made?.end);
-  return step(job, event, attemptTitle(made ?? event), {
-    tone: attemptTone(made ?? event),
+  return step(job, event, attemptTitle(made ?? event, job), {
+    tone: attemptTone(made ?? event, job),
     numbers: isSent ? '3, 4' : event.step,
     body: [
       h('p', null, CHOICE_TEXT[event.choice], event.reusedSlot && ' An earlier job had freed the slot.',

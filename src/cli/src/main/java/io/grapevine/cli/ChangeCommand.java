@@ -23,6 +23,7 @@ abstract class ChangeCommand implements Callable<Integer> {
   private final PeerClient peer;
   private final String action;
   private boolean hasFailed;
+  private boolean hasChanged;
 
   @Mixin JobFilterOptions filter = new JobFilterOptions();
 
@@ -54,6 +55,11 @@ abstract class ChangeCommand implements Callable<Integer> {
     String changes = options().isEmpty() ? "" : "?" + PeerClient.query(options());
     if (ids.isEmpty()) {
       peer.forEachPage("POST", "/jobs/" + action + "?" + String.join("&", query), this::report);
+      if (!hasChanged && !hasFailed) {
+        terminal.note(
+            "The filter matches no job to %s. Filters do not match children, so to %<s those, %<s their parent."
+                .formatted(action));
+      }
     }
     for (JobId id : ids) {
       try {
@@ -70,6 +76,7 @@ abstract class ChangeCommand implements Callable<Integer> {
   }
 
   private boolean report(JsonNode page) {
+    hasChanged |= !page.path("items").isEmpty();
     page.path("items").forEach(job -> terminal.print(text(job, "id")));
     page.path("skipped").forEach(job -> fail(text(job, "id") + ": " + text(job, "detail")));
     return true;

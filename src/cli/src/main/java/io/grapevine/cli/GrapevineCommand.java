@@ -3,12 +3,13 @@ package io.grapevine.cli;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Version;
 import io.grapevine.job.WorkType;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.FileSystemException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import picocli.AutoComplete.GenerateCompletion;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -33,14 +34,14 @@ import tools.jackson.core.JacksonException;
 public final class GrapevineCommand {
   private final Terminal terminal;
   private final PeerClient peer;
-  private final Consumer<String[]> service;
+  private final Function<String[], Closeable> service;
 
   /**
    * Creates the command.
    *
    * @param service starts a peer with the given Spring arguments, and returns when it is ready
    */
-  public GrapevineCommand(Terminal terminal, Consumer<String[]> service) {
+  public GrapevineCommand(Terminal terminal, Function<String[], Closeable> service) {
     this.terminal = terminal;
     this.peer = new PeerClient(terminal);
     this.service = service;
@@ -99,18 +100,20 @@ public final class GrapevineCommand {
         .addSubcommand(new HelpCommand())
         .setExpandAtFiles(false)
         .setCaseInsensitiveEnumValuesAllowed(true)
-        .registerConverter(
-            JobId.class,
-            text ->
-                JobId.parse(text)
-                    .orElseThrow(
-                        () ->
-                            new CommandLine.TypeConversionException(
-                                "'%s' is not the id of a job.".formatted(text))))
+        .registerConverter(JobId.class, GrapevineCommand::jobId)
         .registerConverter(WorkType.class, GrapevineCommand::workType)
         .setOut(new PrintWriter(terminal.out(), true, terminal.out().charset()))
         .setErr(new PrintWriter(terminal.err(), true, terminal.err().charset()))
         .setExecutionExceptionHandler((failure, _, _) -> report(failure));
+  }
+
+  private static JobId jobId(String text) {
+    String problem =
+        text.matches("[\\p{XDigit}-]{4,35}")
+            ? "'%s' is only a part of an id. Use the whole id, or find it with: grapevine jobs %<s"
+                .formatted(text)
+            : "'%s' is not the id of a job.".formatted(text);
+    return JobId.parse(text).orElseThrow(() -> new CommandLine.TypeConversionException(problem));
   }
 
   private static WorkType workType(String name) {

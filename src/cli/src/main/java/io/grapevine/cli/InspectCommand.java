@@ -4,12 +4,14 @@ import static io.grapevine.cli.ListCommand.text;
 
 import io.grapevine.job.JobId;
 import java.io.IOException;
-import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
@@ -31,38 +33,29 @@ abstract class InspectCommand implements Callable<Integer> {
     return peer.latestRetry(Objects.requireNonNull(id));
   }
 
-  /**
-   * Writes the result of a job to stdout, or explains on stderr why it has none. Returns the exit
-   * code.
-   */
-  static int printResult(JobId id, Terminal terminal, PeerClient peer) throws IOException {
-    JsonNode job = peer.call("GET", "/jobs/" + id);
-    if (job.hasNonNull("failure")) {
-      JsonNode attempts = job.path("attempts");
-      terminal
-          .err()
-          .print(
-              Terminal.sanitizeLines(text(attempts.path(attempts.size() - 1), "stackTrace"))
-                  .indent(0));
-      terminal
-          .err()
-          .println(
-              Terminal.sanitizeLines(
-                  text(job, "status") + ": " + text(job.path("failure"), "detail")));
-      return ExitCode.SOFTWARE;
-    }
-    try (InputStream result = peer.open("/jobs/" + id + "/result")) {
-      if (terminal.isInteractive()) {
-        Terminal.copyText(result, terminal.out());
-        terminal.out().println();
-      } else {
-        result.transferTo(terminal.out());
+  /** The machine of an attempt, with the version of its code if that is known. */
+  static String workerOf(JsonNode attempt) {
+    return text(attempt, attempt.hasNonNull("workerName") ? "workerName" : "worker")
+        + attempt
+            .path("codeVersion")
+            .stringValueOpt()
+            .map(" with code version "::concat)
+            .orElse("");
+  }
+
+  /** A warning for each type of which a parent's children ran more than one version. */
+  static List<String> differingVersions(JsonNode job) {
+    List<String> warnings = new ArrayList<>();
+    for (var type : job.at("/children/codeVersions").properties()) {
+      List<String> counts = new ArrayList<>();
+      type.getValue().forEachEntry((version, count) -> counts.add(count + " with " + version));
+      if (counts.size() > 1) {
+        warnings.add(
+            "The children of the type %s ran with different code versions: %s."
+                .formatted(type.getKey(), String.join(", ", counts)));
       }
     }
-    if (terminal.out().checkError()) {
-      throw new IOException("The result could not be written to stdout.");
-    }
-    return ExitCode.OK;
+    return warnings;
   }
 
   @Command(name = "show", description = "Show a job with its attempts and their errors.")
@@ -92,6 +85,7 @@ abstract class InspectCommand implements Callable<Integer> {
       field("Input from", text(job, "payloadFrom"));
       field("Retry of", text(job, "retryOf"));
       field("Parent", text(job, "parent"));
+      field("Part", JobsCommand.part(job));
       JsonNode children = job.path("children");
       if (children.isObject()) {
         field(
@@ -104,6 +98,7 @@ abstract class InspectCommand implements Callable<Integer> {
                     text(children, "running")));
         field("", "To list them: grapevine jobs --parent " + text(job, "id"));
         field("Last step", text(children, "lastStep"));
+        differingVersions(job).forEach(warning -> field("Warning", warning));
       }
       job.path("labels")
           .forEachEntry((name, value) -> field("Label", name + "=" + value.asString("")));
@@ -120,7 +115,8 @@ abstract class InspectCommand implements Callable<Integer> {
                         ? ", of which some or all have been deleted"
                         : ""));
       }
-      printAttempts(job.path("attempts"));
+      printAttempts(job.path("attempts"), children.isObject());
+      printFailedPart(job.path("failure"));
       if (job.path("outcomeOnly").asBoolean(false)) {
         terminal.note(
             "Only the outcome is known. The job was deleted, is another client's, or its peer is"
@@ -135,7 +131,15 @@ abstract class InspectCommand implements Callable<Integer> {
       }
     }
 
-    private void printAttempts(JsonNode attempts) {
+    private void printFailedPart(JsonNode failure) {
+      if (failure.has("job")) {
+        field("Failed part", text(failure, "job"));
+        String error = text(failure, "detail") + "\n" + text(failure, "stackTrace");
+        terminal.out().print(Terminal.sanitizeLines(error).indent(4));
+      }
+    }
+
+    private void printAttempts(JsonNode attempts, boolean isParent) {
       String previous = "";
       for (JsonNode attempt : attempts) {
         String state =
@@ -151,9 +155,9 @@ abstract class InspectCommand implements Callable<Integer> {
                 || (state.equals("DECLINED") && !attempt.hasNonNull("startedAt"));
         field(
             isUnstarted ? "Not started" : "Attempt " + text(attempt, "number"),
-            state
+            (isParent && state.equals("SUCCEEDED") ? "Made its children" : state)
                 + " on "
-                + text(attempt, attempt.hasNonNull("workerName") ? "workerName" : "worker"));
+                + workerOf(attempt));
         String error = text(attempt, attempt.hasNonNull("stackTrace") ? "stackTrace" : "detail");
         terminal
             .out()
@@ -184,15 +188,18 @@ abstract class InspectCommand implements Callable<Integer> {
     }
   }
 
-  @Command(name = "result", description = "Write the result of a job to stdout.")
+  @Command(name = "result", description = "Write the result of a job to stdout, or save its files.")
   static final class Result extends InspectCommand {
+    @Mixin final ResultOutput output;
+
     Result(Terminal terminal, PeerClient peer) {
       super(terminal, peer);
+      output = new ResultOutput(terminal, peer);
     }
 
     @Override
     public Integer call() throws IOException {
-      return printResult(latest(), terminal, peer);
+      return output.write(latest());
     }
   }
 }

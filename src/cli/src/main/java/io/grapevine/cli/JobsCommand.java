@@ -60,13 +60,22 @@ final class JobsCommand extends ListCommand {
 
   @Override
   List<String> row(JsonNode job) {
+    String part = part(job);
+    String note = job.hasNonNull("progress") ? progress(job) : text(job, "error");
     return List.of(
         text(job, "id"),
         text(job, "type"),
         status(job),
         Terminal.localTime(job.path("submittedAt")),
         text(job, "workerName"),
-        job.hasNonNull("progress") ? progress(job) : text(job, "error"));
+        part + (part.isEmpty() || note.isEmpty() ? "" : ": ") + note);
+  }
+
+  /** Names a child, as in "child 4 (scene-3.mkv)". It is empty for any other job. */
+  static String part(JsonNode job) {
+    List<String> files = job.at("/part/files").valueStream().map(JsonNode::asString).toList();
+    String names = files.isEmpty() ? "" : " (" + String.join(", ", files) + ")";
+    return job.hasNonNull("part") ? "child " + text(job.path("part"), "number") + names : "";
   }
 
   static String status(JsonNode job) {

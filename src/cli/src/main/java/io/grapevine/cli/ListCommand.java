@@ -26,12 +26,17 @@ abstract class ListCommand implements Callable<Integer> {
 
   abstract List<String> row(JsonNode item);
 
+  /** Points out, below the table, what needs attention. */
+  void printWarnings(List<JsonNode> items) {}
+
   @Override
   public Integer call() throws IOException {
     if (json) {
       terminal.printJson(items());
     } else {
-      terminal.printTable(header, items().stream().map(this::row).toList());
+      List<JsonNode> items = items();
+      terminal.printTable(header, items.stream().map(this::row).toList());
+      printWarnings(items);
     }
     return ExitCode.OK;
   }

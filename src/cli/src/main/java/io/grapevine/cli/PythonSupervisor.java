@@ -3,11 +3,14 @@ package io.grapevine.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.os.TaskEnvironment;
+import io.grapevine.work.RunningCode;
+import java.io.Closeable;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ExitCode;
 import sun.misc.Signal;
 import tools.jackson.databind.json.JsonMapper;
@@ -18,8 +21,41 @@ import tools.jackson.databind.json.JsonMapper;
  * -9}, and this process exits when Python does.
  */
 final class PythonSupervisor {
-  /** The line that Python prints once it has imported the modules. */
-  record Endpoints(int port, String secret, List<Task> tasks) {}
+  /**
+   * The project's folder goes last on the path, so that none of its modules replaces one that
+   * Grapevine imports.
+   */
+  private static final String START =
+      "import os, sys; sys.path.sort(key=lambda it: os.path.abspath(it) == os.getcwd()); from"
+          + " grapevine._supervisor import main; main()";
+
+  /**
+   * The line that Python prints after each import of the modules.
+   *
+   * @param failure why that import has failed, so that the rest describes the older code
+   */
+  record Endpoints(
+      int port,
+      String secret,
+      List<Task> tasks,
+      String version,
+      @Nullable String failure,
+      @Nullable Step step) {}
+
+  /**
+   * A peer's work types are fixed, so for other tasks Python asks it to stop, and then to start
+   * again.
+   */
+  enum Step {
+    STOP,
+    START
+  }
+
+  /** Starts the peer for these tasks, and returns what stops it. */
+  @FunctionalInterface
+  interface PeerStarter {
+    Closeable start(Endpoints tasks) throws IOException;
+  }
 
   /**
    * A task. Its concurrency is 0 if it uses the shared slots, and its path is that of its slots.
@@ -28,8 +64,9 @@ final class PythonSupervisor {
 
   private PythonSupervisor() {}
 
-  /** Waits for the import, however long a model takes to load. */
-  static Endpoints start(Terminal terminal, List<String> arguments) throws IOException {
+  /** Waits for the import, however long a model takes to load, and then starts the peer. */
+  static void start(Terminal terminal, List<String> arguments, PeerStarter starter)
+      throws IOException {
     for (String argument : arguments) {
       if (argument.endsWith(".py") && !Files.isRegularFile(terminal.folder().resolve(argument))) {
         throw new IOException(
@@ -37,14 +74,14 @@ final class PythonSupervisor {
       }
     }
     String python = terminal.variable("GRAPEVINE_PYTHON").orElse("python3");
-    List<String> words = new ArrayList<>(List.of(python, "-m", "grapevine._supervisor"));
+    List<String> words = new ArrayList<>(List.of(python, "-c", START));
     words.addAll(arguments);
     Process process =
         TaskEnvironment.withoutSettings(new ProcessBuilder(words))
             .directory(terminal.folder().toAbsolutePath().toFile())
             .redirectError(Redirect.INHERIT)
             .start();
-    Signal.handle(new Signal("HUP"), _ -> reload(process));
+    Signal.handle(new Signal("HUP"), _ -> send(process, ""));
     String line = process.inputReader(UTF_8).readLine();
     if (line == null) {
       throw new IOException(
@@ -59,12 +96,43 @@ final class PythonSupervisor {
                   terminal.note("The Python tasks have ended, so this worker stops.");
                   System.exit(ExitCode.SOFTWARE);
                 });
-    return JsonMapper.shared().readValue(line, Endpoints.class);
+    Closeable peer = starter.start(read(line));
+    // During a restart, only this thread keeps the process alive.
+    Thread.ofPlatform()
+        .name("grapevine-reload")
+        .daemon(!arguments.contains("--reload"))
+        .start(() -> follow(process, peer, starter, terminal));
   }
 
-  private static void reload(Process process) {
+  private static Endpoints read(String line) {
+    Endpoints news = JsonMapper.shared().readValue(line, Endpoints.class);
+    RunningCode.report(news.version(), news.failure());
+    return news;
+  }
+
+  private static void follow(
+      Process process, Closeable first, PeerStarter starter, Terminal terminal) {
     try {
-      process.getOutputStream().write('\n');
+      Closeable peer = first;
+      for (String line; (line = process.inputReader(UTF_8).readLine()) != null; ) {
+        Endpoints news = read(line);
+        if (news.step() == Step.STOP && peer != null) {
+          peer.close();
+          peer = null;
+          send(process, "restart");
+        } else if (news.step() == Step.START) {
+          peer = starter.start(news);
+        }
+      }
+    } catch (IOException | RuntimeException failed) {
+      terminal.note("The worker does not restart:  " + failed.getMessage());
+      System.exit(ExitCode.SOFTWARE);
+    }
+  }
+
+  private static void send(Process process, String line) {
+    try {
+      process.getOutputStream().write((line + "\n").getBytes(UTF_8));
       process.getOutputStream().flush();
     } catch (IOException _) {
       // Python has ended, and this process is about to follow.

@@ -1,11 +1,12 @@
 package io.grapevine.cli;
 
 import io.grapevine.membership.Invitation;
+import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Option;
@@ -21,7 +22,7 @@ import picocli.CommandLine.Unmatched;
     })
 final class ServeCommand implements Callable<Integer> {
   private final Terminal terminal;
-  private final Consumer<String[]> service;
+  private final Function<String[], Closeable> service;
 
   @Option(
       names = "--join",
@@ -30,7 +31,7 @@ final class ServeCommand implements Callable<Integer> {
 
   @Unmatched List<String> arguments = new ArrayList<>();
 
-  ServeCommand(Terminal terminal, Consumer<String[]> service) {
+  ServeCommand(Terminal terminal, Function<String[], Closeable> service) {
     this.terminal = terminal;
     this.service = service;
   }
@@ -52,7 +53,7 @@ final class ServeCommand implements Callable<Integer> {
       if (join) {
         new Joining(terminal, settings).join();
       }
-      service.accept(arguments.toArray(String[]::new));
+      var _ = service.apply(arguments.toArray(String[]::new));
     } finally {
       GitIgnore.protect(settings);
     }

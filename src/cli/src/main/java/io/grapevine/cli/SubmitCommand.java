@@ -1,25 +1,24 @@
 package io.grapevine.cli;
 
-import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.JsonText;
 import java.io.IOException;
-import java.net.URLConnection;
 import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
@@ -28,6 +27,7 @@ import tools.jackson.databind.JsonNode;
 @Command(name = "submit", description = "Submit a job, and print its id.")
 final class SubmitCommand implements Callable<Integer> {
   private static final Duration LAST_LINES_WAIT = Duration.ofSeconds(5);
+  private static final Pattern FIELD_NAME = Pattern.compile("(?U)^\\w[\\w.\\[\\]-]*=");
 
   private final Terminal terminal;
   private final PeerClient peer;
@@ -36,11 +36,14 @@ final class SubmitCommand implements Callable<Integer> {
   @Nullable WorkType type;
 
   @Parameters(
-      index = "1",
-      arity = "0..1",
-      paramLabel = "JSON|@FILE",
-      description = "The payload. The suffix of a file gives its media type.")
-  String payload = "null";
+      index = "1..*",
+      paramLabel = "PAYLOAD",
+      description =
+          "JSON, @FILE, or the fields of a form, each as NAME=TEXT or NAME=@FILE. The suffix of a"
+              + " file gives its media type.")
+  List<String> payload = new ArrayList<>();
+
+  @Mixin final ResultOutput output;
 
   @Option(
       names = "--wait",
@@ -56,26 +59,21 @@ final class SubmitCommand implements Callable<Integer> {
   SubmitCommand(Terminal terminal, PeerClient peer) {
     this.terminal = terminal;
     this.peer = peer;
+    this.output = new ResultOutput(terminal, peer);
   }
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    boolean isFile = payload.startsWith("@");
-    if (isFile
-        ? !Files.isRegularFile(file())
-        : !JsonText.isValue(payload.getBytes(StandardCharsets.UTF_8))) {
-      terminal.note(
-          "The payload must be JSON, such as '\"text\"' or '{\"size\": 3}', or @ and the name of a"
-              + " regular file.");
+    Optional<String> mistake = mistake();
+    if (mistake.isPresent()) {
+      terminal.note(mistake.get());
       return ExitCode.USAGE;
     }
-    var body = isFile ? BodyPublishers.ofFile(file()) : BodyPublishers.ofString(payload);
-    JsonNode job =
-        peer.call(
-            "/queues/" + type + "/jobs?" + PeerClient.query(options),
-            request ->
-                (isFile ? describeFile(request) : request.header("Content-Type", Content.JSON))
-                    .POST(body));
+    JsonNode job;
+    try (var bar = new ProgressBar(terminal, "Uploading")) {
+      String path = "/queues/" + type + "/jobs?" + PeerClient.query(options);
+      job = peer.call(path, request(new Upload(terminal, peer, bar)));
+    }
     JobId id =
         JobId.parse(job.path("id").asString(""))
             .orElseThrow(
@@ -88,11 +86,40 @@ final class SubmitCommand implements Callable<Integer> {
     Thread log = Thread.startVirtualThread(() -> followLog(id));
     awaitEnd(id);
     var _ = log.join(LAST_LINES_WAIT);
-    return InspectCommand.printResult(id, terminal, peer);
+    return output.write(id);
   }
 
-  private Path file() {
-    return terminal.folder().resolve(payload.substring(1));
+  private Optional<String> mistake() {
+    if (output.folder != null && !wait) {
+      return Optional.of("--save needs the result, so add --wait.");
+    }
+    for (String word : payload) {
+      String value = FIELD_NAME.matcher(word).replaceFirst("");
+      boolean isWhole =
+          word.startsWith("@") || JsonText.isValue(word.getBytes(StandardCharsets.UTF_8));
+      if (isWhole ? payload.size() > 1 : value.equals(word)) {
+        return Optional.of(
+            "The payload must be one JSON value, such as '\"text\"' or '{\"size\": 3}', or one"
+                + " @FILE, or fields such as video=@a.mkv width=640.");
+      }
+      if (value.startsWith("@")
+          && !(Files.isRegularFile(file(value)) && Files.isReadable(file(value)))) {
+        return Optional.of(file(value) + " is not a regular file that you can read.");
+      }
+    }
+    return Optional.empty();
+  }
+
+  private UnaryOperator<HttpRequest.Builder> request(Upload upload) throws IOException {
+    String first = payload.isEmpty() ? "null" : payload.getFirst();
+    if (FIELD_NAME.matcher(first).find()) {
+      return upload.form(payload);
+    }
+    return first.startsWith("@") ? upload.file(file(first)) : Upload.json(first);
+  }
+
+  private Path file(String value) {
+    return terminal.folder().resolve(value.substring(1));
   }
 
   private void followLog(JobId id) {
@@ -116,18 +143,5 @@ final class SubmitCommand implements Callable<Integer> {
         shown = progress;
       }
     }
-  }
-
-  /** A JSON file is a JSON payload. Any other one travels as a file, and keeps its name. */
-  private HttpRequest.Builder describeFile(HttpRequest.Builder request) {
-    String name = file().toFile().getName();
-    String mediaType =
-        Objects.requireNonNullElse(URLConnection.guessContentTypeFromName(name), Content.BINARY);
-    if (!mediaType.equals(Content.JSON)) {
-      String encoded =
-          HexFormat.of().withPrefix("%").formatHex(name.getBytes(StandardCharsets.UTF_8));
-      request.header("Content-Disposition", "attachment; filename*=UTF-8''" + encoded);
-    }
-    return request.header("Content-Type", mediaType);
   }
 }

@@ -30,6 +30,7 @@ import tools.jackson.databind.json.JsonMapper;
  *
  * @param folder the working directory; absolute
  * @param isInteractive whether stdout is a terminal
+ * @param showsProgress whether stderr is a terminal
  */
 public record Terminal(
     Map<String, String> environment,
@@ -37,7 +38,8 @@ public record Terminal(
     InputStream in,
     PrintStream out,
     PrintStream err,
-    boolean isInteractive) {
+    boolean isInteractive,
+    boolean showsProgress) {
 
   /** Control characters, line separators, and the characters that reorder bidirectional text. */
   private static final Pattern UNSAFE =
@@ -55,18 +57,18 @@ public record Terminal(
         System.in,
         System.out,
         System.err,
-        isStdoutATerminal());
+        isTerminal(Path.of("/dev/stdout")),
+        isTerminal(Path.of("/dev/stderr")));
   }
 
   /**
    * The JDK has a console only if stdin is a terminal too, which it is not under xargs, for
-   * example. So this asks whether stdout is a character device, where the system can tell.
+   * example. So this asks whether the stream is a character device, where the system can tell.
    */
-  private static boolean isStdoutATerminal() {
-    Path stdout = Path.of("/dev/stdout");
+  private static boolean isTerminal(Path stream) {
     try {
-      return ((int) Files.getAttribute(stdout, "unix:mode") & S_IFMT) == S_IFCHR
-          && !Files.isSameFile(stdout, Path.of("/dev/null"));
+      return ((int) Files.getAttribute(stream, "unix:mode") & S_IFMT) == S_IFCHR
+          && !Files.isSameFile(stream, Path.of("/dev/null"));
     } catch (IOException | UnsupportedOperationException _) {
       return Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent();
     }

@@ -1,12 +1,13 @@
 package io.grapevine.cli;
 
 import io.grapevine.job.WorkType;
+import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -19,7 +20,7 @@ import picocli.CommandLine.Unmatched;
 @Command(
     name = "work",
     customSynopsis = {
-      "grapevine work MODULE... [--only TASK] [--join] [--SETTING=VALUE...]",
+      "grapevine work MODULE... [--only TASK] [--reload] [--join] [--SETTING=VALUE...]",
       "       grapevine work --type TYPE [--join] [--SETTING=VALUE...] -- COMMAND..."
     },
     description = {
@@ -31,7 +32,7 @@ import picocli.CommandLine.Unmatched;
     })
 final class WorkCommand implements Callable<Integer> {
   private final Terminal terminal;
-  private final Consumer<String[]> service;
+  private final Function<String[], Closeable> service;
 
   @Option(
       names = "--join",
@@ -58,12 +59,19 @@ final class WorkCommand implements Callable<Integer> {
       description = "Replace a Python process after so many jobs, in case it leaks.")
   int maxJobs;
 
+  @Option(
+      names = "--reload",
+      description =
+          "Reload the Python code whenever a file changes, and restart for new tasks or"
+              + " parameters.")
+  boolean reload;
+
   @Parameters(hidden = true)
   List<String> program = new ArrayList<>();
 
   @Unmatched List<String> arguments = new ArrayList<>();
 
-  WorkCommand(Terminal terminal, Consumer<String[]> service) {
+  WorkCommand(Terminal terminal, Function<String[], Closeable> service) {
     this.terminal = terminal;
     this.service = service;
   }
@@ -88,10 +96,23 @@ final class WorkCommand implements Callable<Integer> {
     if (join) {
       joining.join();
     }
-    Settings settings =
-        (type == null ? withTasks(given) : withCommand(given, type))
-            .withDefault("grapevine.jobs.drain-limit", "10m");
-    boolean isOnlyWorker = joining.hasJoined();
+    if (type != null) {
+      var _ = startPeer(withCommand(given, type), joining.hasJoined());
+      return ExitCode.OK;
+    }
+    List<String> words = new ArrayList<>(program);
+    words.addAll(List.of("--concurrency=" + concurrency, "--max-jobs=" + maxJobs));
+    only.forEach(task -> words.add("--only=" + task));
+    if (reload) {
+      words.add("--reload");
+    }
+    PythonSupervisor.start(
+        terminal, words, python -> startPeer(withTasks(given, python), joining.hasJoined()));
+    return ExitCode.OK;
+  }
+
+  private Closeable startPeer(Settings given, boolean isOnlyWorker) throws IOException {
+    Settings settings = given.withDefault("grapevine.jobs.drain-limit", reload ? "10s" : "10m");
     if (isOnlyWorker) {
       // A worker needs no known ports, so several can share a machine.
       settings =
@@ -100,11 +121,11 @@ final class WorkCommand implements Callable<Integer> {
               .withDefault("server.port", 0)
               .withDefault("grapevine.network.listen", "/ip4/0.0.0.0/tcp/0");
     }
-    service.accept(settings.arguments().toArray(String[]::new));
+    Closeable peer = service.apply(settings.arguments().toArray(String[]::new));
     if (!isOnlyWorker) {
       new LocalPeer(terminal).remember(settings);
     }
-    return ExitCode.OK;
+    return peer;
   }
 
   private Optional<String> mistake() {
@@ -120,8 +141,9 @@ final class WorkCommand implements Callable<Integer> {
     if (concurrency < 1 || maxJobs < 0) {
       return Optional.of("--concurrency and --max-jobs are positive numbers.");
     }
-    if (type != null && (maxJobs > 0 || !only.isEmpty())) {
-      return Optional.of("--only and --max-jobs are for Python tasks, and not for a command.");
+    if (type != null && (maxJobs > 0 || reload || !only.isEmpty())) {
+      return Optional.of(
+          "--only, --max-jobs and --reload are for Python tasks, and not for a command.");
     }
     return type == null || WorkType.isValid(type)
         ? Optional.empty()
@@ -140,11 +162,7 @@ final class WorkCommand implements Callable<Integer> {
     return settings;
   }
 
-  private Settings withTasks(Settings given) throws IOException {
-    List<String> words = new ArrayList<>(program);
-    words.addAll(List.of("--concurrency=" + concurrency, "--max-jobs=" + maxJobs));
-    only.forEach(task -> words.add("--only=" + task));
-    PythonSupervisor.Endpoints python = PythonSupervisor.start(terminal, words);
+  private Settings withTasks(Settings given, PythonSupervisor.Endpoints python) {
     Settings settings =
         given
             .withDefault("grapevine.worker.slots", concurrency)

@@ -2,7 +2,11 @@ package io.grapevine.cli;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import picocli.CommandLine.Command;
 import tools.jackson.databind.JsonNode;
 
@@ -10,7 +14,7 @@ import tools.jackson.databind.JsonNode;
 @Command(name = "workers", description = "List the workers and their work types.")
 final class WorkersCommand extends ListCommand {
   WorkersCommand(Terminal terminal, PeerClient peer) {
-    super(terminal, peer, "NAME", "RUNNING", "LAST SEEN", "TYPES");
+    super(terminal, peer, "NAME", "RUNNING", "LAST SEEN", "CODE", "TYPES");
   }
 
   @Override
@@ -27,10 +31,39 @@ final class WorkersCommand extends ListCommand {
         .forEachEntry(
             (type, reason) -> types.add("%s (unable: %s)".formatted(type, reason.asString(""))));
     return List.of(
-        text(worker, worker.hasNonNull("name") ? "name" : "peerId"),
+        name(worker),
         text(worker.path("load"), "running"),
         Terminal.localTime(worker.path("lastSeen")),
+        text(worker, "codeVersion"),
         types.toString());
+  }
+
+  @Override
+  void printWarnings(List<JsonNode> workers) {
+    Map<String, Set<String>> versions = new TreeMap<>();
+    for (JsonNode worker : workers) {
+      if (worker.hasNonNull("reloadFailure")) {
+        terminal.note(
+            "%s failed to reload, and still runs its older code: %s"
+                .formatted(name(worker), text(worker, "reloadFailure")));
+      }
+      if (worker.hasNonNull("codeVersion")) {
+        String version = text(worker, "codeVersion");
+        for (JsonNode type : worker.path("workTypes")) {
+          versions.computeIfAbsent(type.asString(""), _ -> new TreeSet<>()).add(version);
+        }
+      }
+    }
+    versions.values().removeIf(it -> it.size() == 1);
+    versions.forEach(
+        (type, all) ->
+            terminal.note(
+                "The workers for %s run different code versions: %s."
+                    .formatted(type, String.join(", ", all))));
+  }
+
+  private static String name(JsonNode worker) {
+    return text(worker, worker.hasNonNull("name") ? "name" : "peerId");
   }
 
   private static String describe(String type, JsonNode worker) {

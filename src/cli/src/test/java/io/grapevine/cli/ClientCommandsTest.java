@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
 import io.grapevine.coordination.machine.AddressFile;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.membership.Invitation;
@@ -334,7 +335,12 @@ class ClientCommandsTest {
     "show ../x",
     "submit X",
     "submit x text",
-    "submit x @missing"
+    "submit x @missing",
+    "submit x a=@missing",
+    "submit x a=1 2",
+    "submit x 1 2",
+    "submit x a\"b=1",
+    "submit x --save out"
   })
   void wrongUsageCallsNoPeer(String command) {
     answer(200, Map.of());
@@ -406,6 +412,177 @@ class ClientCommandsTest {
     assertThat(user.out())
         .contains(
             "Parent      root", "9, of which 3 succeeded, 2 failed, 1 running", "--parent " + JOB);
+  }
+
+  @Test
+  void submitSendsFieldsAsAFormAndRefersToALargeFileThatThePeerHas() throws IOException {
+    String known = "k".repeat(70_000);
+    String fresh = "f".repeat(70_000);
+    Files.writeString(home.resolve("known"), known);
+    Files.writeString(home.resolve("fresh"), fresh);
+    Files.writeString(home.resolve("em\"pty.txt"), "");
+    answer(202, Map.of("id", JOB));
+    answer(
+        "/api/v1/files/missing",
+        200,
+        _ -> requestBodies.getLast().replace('"' + digest(known) + '"', ""));
+
+    assertThat(run("submit x v=@known v=@fresh e=@em\"pty.txt text=a=@b")).isZero();
+
+    assertThat(calls).hasSize(3);
+    String boundary = mediaTypes.getLast().replace("multipart/form-data; boundary=", "");
+    assertThat(requestBodies.getLast().replace(boundary, "B").replace(fresh, "FRESH"))
+        .isEqualTo(
+            """
+            --B
+            Content-Disposition: form-data; name="v"; filename="known"
+            Content-Type: application/octet-stream
+            Grapevine-Digest: %s
+
+
+            --B
+            Content-Disposition: form-data; name="v"; filename="fresh"
+            Content-Type: application/octet-stream
+
+            FRESH
+            --B
+            Content-Disposition: form-data; name="e"; filename="em_pty.txt"
+            Content-Type: text/plain
+
+
+            --B
+            Content-Disposition: form-data; name="text"
+
+            a=@b
+            --B--
+            """
+                .formatted(digest(known))
+                .replace("\n", "\r\n"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"submit x @big", "result ID", "result ID --save out"})
+  void progressBarIsDrawnOnlyOnATerminal(String command) throws IOException {
+    String big = "x".repeat(1_000_000);
+    Files.writeString(home.resolve("big"), big);
+    answer(200, Map.of("id", JOB, "result", Map.of("size", big.length(), "digest", digest(big))));
+    answer("/api/v1/jobs/" + JOB + "/result", 200, _ -> big);
+
+    assertThat(run(command)).isZero();
+    assertThat(user.err()).isEmpty();
+    user.showsProgress = true;
+    assertThat(run(command)).isZero();
+    assertThat(user.err()).endsWith("#] 100% of 1 MB\r\033[K");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"result ID", "submit x --wait"})
+  void saveKeepsAllFilesInsideItsFolderAndOverwritesNothing(String command) throws IOException {
+    var file = Map.of("place", "/0", "name", "../a.txt", "digest", digest("new"));
+    answer(200, Map.of("id", JOB, "finishedAt", "", "result", Map.of("files", List.of(file))));
+    answer("/api/v1/jobs/" + JOB + "/result", 200, _ -> Map.of("files", List.of(file, file)));
+    answer("/api/v1/jobs/" + JOB + "/files/" + digest("new"), 200, _ -> "new");
+    Path out = Files.createDirectory(home.resolve("out"));
+    Files.writeString(out.resolve("a.txt"), "old");
+    Files.createSymbolicLink(out.resolve("a-2.txt"), home.resolve("outside"));
+
+    assertThat(run(command)).isZero();
+    assertThat(user.err()).contains("--save DIR");
+    assertThat(run(command + " --save out")).isZero();
+
+    assertThat(user.out().lines()).containsExactly("out/a-3.txt", "out/a-4.txt");
+    assertThat(out.resolve("a.txt")).hasContent("old");
+    assertThat(out.resolve("a-4.txt")).hasContent("new");
+    assertThat(home.toFile().list()).containsExactly("out");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"intact, 0, a.txt", "damaged, 1, ''"})
+  void saveKeepsALoneFileOnlyIfItIsIntact(String body, int exitCode, String saved) {
+    var files = List.of(Map.of("place", "", "name", "a.txt"));
+    answer(200, Map.of("result", Map.of("digest", digest("intact"), "files", files)));
+    answer("/api/v1/jobs/" + JOB + "/result", 200, _ -> body);
+
+    assertThat(run("result ID --save .")).isEqualTo(exitCode);
+    assertThat(String.join(",", home.toFile().list())).isEqualTo(saved);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"show ID", "result ID"})
+  void failedParentShowsItsFailedPartAndDifferingVersions(String command) {
+    answer(
+        200,
+        """
+        {"attempts": [{"end": "SUCCEEDED"}],
+         "children": {"codeVersions": {"cut": {"v1": 8, "v2": 4}, "uniform": {"v1": 1}}},
+         "failure": {"job": "part-id", "detail": "child 4", "stackTrace": "Traceback\\u001b"}}
+        """);
+
+    run(command);
+
+    assertThat(user.out() + user.err())
+        .contains("8 with v1, 4 with v2", "part-id", "child 4", "Traceback?")
+        .doesNotContain("SUCCEEDED", "uniform");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "show ID, box with code version v1",
+    "result ID, box with code version v1",
+    "jobs --parent ID, ): No."
+  })
+  void childShowsItsNumberAndFiles(String command, String more) {
+    String child =
+        """
+        "part": {"number": 4, "files": ["a", "b"]}, "failure": {}, "error": "No.",
+        "attempts": [{"workerName": "box", "codeVersion": "v1"}]
+        """;
+    answer(200, "{%s, \"items\": [{%<s}]}".formatted(child));
+
+    run(command);
+
+    assertThat(user.out() + user.err()).contains("child 4 (a, b)", more);
+  }
+
+  @Test
+  void workersPointsOutDifferingVersionsOfOneTypeAndAFailedReload() {
+    answer(
+        200,
+        """
+        {"items": [
+          {"load": {}, "workTypes": ["a", "b"], "codeVersion": "v2"},
+          {"load": {}, "workTypes": ["b"]},
+          {"load": {}, "workTypes": ["a"], "codeVersion": "v1", "name": "box", "reloadFailure": "No."}]}
+        """);
+
+    assertThat(run("workers")).isZero();
+
+    assertThat(user.out()).contains("v1", "v2");
+    assertThat(user.err().lines())
+        .containsExactly(
+            "box failed to reload, and still runs its older code: No.",
+            "The workers for a run different code versions: v1, v2.");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"cancel", "retry", "delete"})
+  void filterThatMatchesNothingPointsToTheParent(String action) {
+    answer("/", 200, uri -> uri.getQuery().equals("type=child") ? "{}" : "{\"items\": [{}]}");
+
+    assertThat(run(action + " --type child")).isZero();
+    assertThat(user.err()).contains("matches no job", action + " their parent");
+    assertThat(run(action + " --type parent")).isZero();
+    assertThat(user.err()).isEmpty();
+  }
+
+  @Test
+  void endOfAnIdIsRefusedWithAWayToFindTheWholeOne() {
+    assertThat(run("show 00a1b2c3")).isEqualTo(2);
+    assertThat(user.err()).contains("whole id", "grapevine jobs 00a1b2c3");
+  }
+
+  private static String digest(String content) {
+    return Digest.of(content.getBytes(UTF_8)).hex();
   }
 
   private int run(String command) {

@@ -19,6 +19,7 @@ public final class FakeTerminal {
   Path folder;
   String input = "";
   boolean isInteractive;
+  boolean showsProgress;
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
   private final ByteArrayOutputStream err = new ByteArrayOutputStream();
 
@@ -45,8 +46,12 @@ public final class FakeTerminal {
             new ByteArrayInputStream(input.getBytes(UTF_8)),
             new PrintStream(out, true, UTF_8),
             new PrintStream(err, true, UTF_8),
-            isInteractive),
-        settings -> starts.add(List.of(settings)));
+            isInteractive,
+            showsProgress),
+        settings -> {
+          starts.add(List.of(settings));
+          return () -> {};
+        });
   }
 
   public String out() {

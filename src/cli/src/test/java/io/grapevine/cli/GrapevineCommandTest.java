@@ -175,12 +175,15 @@ class GrapevineCommandTest {
     assertThat(python.toFile().setExecutable(true)).isTrue();
     user.environment.put("GRAPEVINE_PYTHON", python.toString());
 
-    user.run("work", "shop.tasks", "mail", "--only=a,b", "--max-jobs=5", "--concurrency=3");
+    user.run(
+        "work", "shop.tasks", "mail", "--only=a,b", "--max-jobs=5", "--concurrency=3", "--reload");
 
     assertThat(user.folder.resolve("words"))
-        .hasContent(
-            "-m grapevine._supervisor shop.tasks mail --concurrency=3 --max-jobs=5 --only=a"
-                + " --only=b");
+        .content()
+        .startsWith("-c ")
+        .endsWith(
+            "grapevine._supervisor import main; main() shop.tasks mail --concurrency=3 --max-jobs=5"
+                + " --only=a --only=b --reload\n");
   }
 
   @ParameterizedTest

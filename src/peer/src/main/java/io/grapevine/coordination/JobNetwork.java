@@ -37,4 +37,7 @@ public interface JobNetwork extends AutoCloseable {
 
   /** Adds text to the log of an attempt at this worker. For any thread. */
   void log(Assignment assignment, String text);
+
+  /** Tells the requester which version of the code has begun an attempt at this worker. */
+  default void runs(Assignment assignment, String codeVersion) {}
 }

@@ -3,7 +3,9 @@ package io.grapevine.coordination;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -18,10 +20,32 @@ public interface JobTrees {
    *
    * @param total 0 until the list has been checked
    * @param lastStep absent until it has been made
+   * @param firstFailed the child or last step whose failure becomes that of the parent
+   * @param codeVersions for each type, how many children have ended with each version of the code
    */
-  record Counts(int total, int running, int succeeded, int failed, @Nullable JobId lastStep) {
+  record Counts(
+      int total,
+      int running,
+      int succeeded,
+      int failed,
+      @Nullable JobId lastStep,
+      @Nullable JobId firstFailed,
+      Map<String, Map<String, Integer>> codeVersions) {
     public static final Counts NONE = new Counts(0, 0, 0, 0, null);
+
+    /** Counts without a failed child and without versions. */
+    public Counts(int total, int running, int succeeded, int failed, @Nullable JobId lastStep) {
+      this(total, running, succeeded, failed, lastStep, null, Map.of());
+    }
   }
+
+  /**
+   * What tells a child from its siblings.
+   *
+   * @param number its place in its parent's list, from 1
+   * @param files the names of its first few files
+   */
+  record Part(int number, List<String> files) {}
 
   /**
    * A child that has ended.
@@ -35,6 +59,9 @@ public interface JobTrees {
       JobId job, int place, int sequence, @Nullable Failure failure, Supplier<Content> result) {}
 
   Counts counts(JobId parent);
+
+  /** Describes a child; empty for any other job. */
+  Optional<Part> partOf(JobSpec child);
 
   /**
    * The next few children that have ended after the one with this sequence number, which may be 0.

@@ -1,5 +1,6 @@
 package io.grapevine.coordination;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.machine.BlobWriter;
@@ -12,6 +13,7 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.JsonText;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
@@ -115,14 +117,49 @@ public final class JoinedResults implements AutoCloseable {
   public Content finish(Content arguments) throws IOException {
     write("]");
     if (member != null) {
-      try (JsonParser parser = JsonText.parser(arguments.bytes(), UTF_8)) {
-        parser.nextToken();
-        write(parser.nextToken() == JsonToken.END_OBJECT ? "" : ",");
-      }
-      arguments.bytes().slice(1, Long.MAX_VALUE).stream().transferTo(json);
+      writeOthers(arguments.bytes(), member);
       addFiles("", arguments);
     }
     return Content.of(Content.JSON, json.finish(), files.build(lines.finish(), scope));
+  }
+
+  /**
+   * Writes the rest of the object. It leaves out the null that a record has in the place of the
+   * results.
+   */
+  private void writeOthers(Bytes arguments, String results) throws IOException {
+    // The second parser finds the bytes of each member, since in ISO 8859-1 a character is a byte.
+    try (JsonParser names = JsonText.parser(arguments, UTF_8);
+        JsonParser offsets = JsonText.parser(arguments, ISO_8859_1)) {
+      for (next(names, offsets); next(names, offsets) != JsonToken.END_OBJECT; ) {
+        String name = names.currentName();
+        JsonToken value = next(names, offsets);
+        long start = offsets.currentTokenLocation().getCharOffset();
+        names.skipChildren();
+        offsets.skipChildren();
+        if (value == JsonToken.VALUE_STRING) {
+          JsonText.skipString(offsets);
+        }
+        if (!name.equals(results)) {
+          write("," + JsonText.quoted(name) + ":");
+          arguments.slice(start, offsets.currentLocation().getCharOffset()).stream()
+              .transferTo(json);
+        }
+      }
+    }
+    write("}");
+  }
+
+  private static JsonToken next(JsonParser one, JsonParser other) {
+    other.nextToken();
+    return one.nextToken();
+  }
+
+  /** Whether the further arguments of a last step have a value that the results would replace. */
+  public static boolean wouldReplace(Content arguments, String member) {
+    String place = FileEntry.placeOf(member);
+    return JsonText.members(arguments.bytes(), Set.of(member)).containsKey(member)
+        || arguments.files().stream().anyMatch(it -> it.place().equals(place));
   }
 
   private void write(String text) throws IOException {

@@ -274,6 +274,12 @@ final class IncomingAttempt implements WorkStream.Receiver {
     sendLog();
   }
 
+  void sendCodeVersion(String version) {
+    if (confirmed && !hasSentResult) {
+      channel.send(new WorkMessage.Running(version));
+    }
+  }
+
   /** Sends the new lines of the log. On a slow link they wait, and the oldest may be dropped. */
   void sendLog() {
     LogTail tail = owner.logOf(assignment);

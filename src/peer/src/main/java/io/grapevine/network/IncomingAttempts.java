@@ -41,6 +41,10 @@ final class IncomingAttempts {
   private final Map<Assignment, LogTail> logs =
       Collections.synchronizedMap(new BoundedMap<>(MAX_LOGS));
 
+  /** The version of the code that has begun each attempt, which a new channel has to hear again. */
+  private final Map<Assignment, String> codeVersions =
+      Collections.synchronizedMap(new BoundedMap<>(MAX_ATTEMPTS));
+
   private volatile boolean closed;
 
   IncomingAttempts(NetworkContext context, FileServer files) {
@@ -119,6 +123,7 @@ final class IncomingAttempts {
         holders.left(attempt.assignment(), attempt.isSettled());
         if (attempt.isSettled() || attempt.hasFailed()) {
           logs.remove(attempt.assignment());
+          codeVersions.remove(attempt.assignment());
         }
       }
     }
@@ -139,6 +144,12 @@ final class IncomingAttempts {
       }
     }
     attempt.confirm(needsPayload);
+    Optional.ofNullable(codeVersions.get(assignment)).ifPresent(attempt::sendCodeVersion);
+  }
+
+  void runs(Assignment assignment, String codeVersion) {
+    codeVersions.put(assignment, codeVersion);
+    with(assignment, attempt -> attempt.sendCodeVersion(codeVersion));
   }
 
   /** Gives an attempt to a channel, in place of its earlier one; null if that one keeps it. */

@@ -184,6 +184,11 @@ public final class Libp2pJobNetwork implements JobNetwork {
   }
 
   @Override
+  public void runs(Assignment assignment, String codeVersion) {
+    parts().incoming().runs(assignment, codeVersion);
+  }
+
+  @Override
   public NetworkSnapshot view() {
     return network.view();
   }

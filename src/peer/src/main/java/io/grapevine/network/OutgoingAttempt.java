@@ -104,6 +104,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
   private long progressAt = heartbeatAt - MIN_PROGRESS_INTERVAL.toNanos();
   private long nextLogAt = System.nanoTime() - SPARE_LOG_PIECES * LogTail.SEND_INTERVAL.toNanos();
   private boolean lastReceived;
+  private boolean hasCodeVersion;
 
   // Guarded by this: one thread opens the channel while another may end the attempt.
   private WorkStream.@Nullable Channel channel;
@@ -276,6 +277,12 @@ final class OutgoingAttempt implements WorkStream.Receiver {
           reportLast(new AttemptEvent.AwardDeclined(award.attempt(), reason, detail));
       case WorkMessage.Progressed(Progress progress) when confirmed -> receiveProgress(progress);
 
+      case WorkMessage.Running(String version) when confirmed -> {
+        if (!hasCodeVersion) {
+          hasCodeVersion = true;
+          report(new AttemptEvent.RunBegan(award.attempt(), version));
+        }
+      }
       case WorkMessage.Log(LogPiece piece) when confirmed -> receiveLog(piece);
       case WorkMessage.Result result when confirmed -> receiveResult(open, result);
       case WorkMessage.WorkFailure it when confirmed ->

@@ -33,6 +33,11 @@ public interface WorkContext {
    */
   Content payload();
 
+  /** Whether the payload is the result of another job, and so is no list of named arguments. */
+  default boolean isPiped() {
+    return false;
+  }
+
   /**
    * The client that submitted the job, with the peer that accepted it and signed the name. Base
    * access decisions on both, because each peer names its own clients. Empty if that peer names

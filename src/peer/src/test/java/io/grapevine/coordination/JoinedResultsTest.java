@@ -17,10 +17,14 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.testing.PeerSettings;
 import java.io.IOException;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class JoinedResultsTest {
@@ -37,7 +41,7 @@ class JoinedResultsTest {
   @Test
   void arrayBecomesAMemberOfTheArguments() throws IOException {
     assertThat(join("all", json("{'a':2}"), json("1"))).isEqualTo(json("{'all':[1],'a':2}"));
-    assertThat(join("all", json("{ }"), json("1"))).isEqualTo(json("{'all':[1] }"));
+    assertThat(join("all", json("{ }"), json("1"))).isEqualTo(json("{'all':[1]}"));
   }
 
   @ParameterizedTest
@@ -69,6 +73,57 @@ class JoinedResultsTest {
     assertThat(all.files())
         .extracting(it -> it.place() + " " + it.name())
         .containsExactly("/a~1b/0/0 a.bin", "/a~1b/1 b.json", "/a~1b/2 bytes", "/x a.bin");
+  }
+
+  static Stream<String> values() {
+    return Stream.of(
+        "null",
+        "true",
+        "false",
+        "0",
+        "-1.50e+3",
+        "123456789012345678901234567890",
+        "''",
+        "'\\'\\\\\\u00e4'",
+        "'Å日😀'",
+        "[ ]",
+        "{'all':null, 'é':[1,'}']}",
+        "'" + "日".repeat(500_000) + "'",
+        "[" + "1,".repeat(200_000) + "1]");
+  }
+
+  @ParameterizedTest(name = "{index}")
+  @MethodSource("values")
+  void resultsReplaceANullAndOtherArgumentsKeepTheirBytes(String value) throws IOException {
+    for (String form :
+        List.of(
+            "{'äll':null,'日':#,'b':#}",
+            "{'日':#,'äll':null,'b':#}",
+            "{\n'日' : # , 'b' : #\n, '\\u00e4ll' : null }")) {
+      Content arguments = json(form.replace("#", value));
+
+      assertThat(JoinedResults.wouldReplace(arguments, "äll")).isFalse();
+      assertThat(join("äll", arguments, json("1")).bytes().stream())
+          .hasSameContentAs(json("{'äll':[1],'日':#,'b':#}".replace("#", value)).bytes().stream());
+    }
+  }
+
+  @Test
+  void argumentsSurviveTheEndsOfTheParsersBuffers() throws IOException {
+    String members =
+        IntStream.range(0, 20_000)
+            .mapToObj(n -> ",'a#':#,'b#':'é#','c#':[#],'d#':true".replace("#", "" + n))
+            .collect(Collectors.joining());
+
+    assertThat(join("all", json("{'all':null" + members + "}")).bytes().stream())
+        .hasSameContentAs(json("{'all':[]" + members + "}").bytes().stream());
+  }
+
+  @ParameterizedTest(name = "{index}")
+  @MethodSource("values")
+  void valueInThePlaceOfTheResultsIsNoticedUnlessItIsNull(String value) {
+    assertThat(JoinedResults.wouldReplace(json("{'all':" + value + "}"), "all"))
+        .isEqualTo(!value.equals("null"));
   }
 
   private Content join(@Nullable String member, Content arguments, Content... results)

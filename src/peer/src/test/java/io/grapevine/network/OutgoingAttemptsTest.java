@@ -262,6 +262,22 @@ class OutgoingAttemptsTest {
         .containsExactly(new WorkMessage.Cancel("CANCELLED"), new WorkMessage.Reset());
   }
 
+  @Test
+  void codeVersionCountsOnlyOnceOnAChannel() throws Exception {
+    List<Part> awards = confirmed(1);
+
+    shared.send(each(awards, new WorkMessage.Running("v1")), NOTHING);
+    shared.send(each(awards, new WorkMessage.Running("v2")), NOTHING);
+    sendResults(awards, receipts(fixture.worker.host.keyPair(), awards));
+
+    AttemptEvent event = fixture.events.nextOfAttempt();
+    while (event instanceof AttemptEvent.HeartbeatReceived) {
+      event = fixture.events.nextOfAttempt();
+    }
+    assertThat(event).isEqualTo(new AttemptEvent.RunBegan(attempt(1), "v1"));
+    assertThat(fixture.result(attempt(1))).isEqualTo(PAYLOAD);
+  }
+
   /** Awards and confirms the jobs from 1 to this number, and returns the parts of their awards. */
   private List<Part> confirmed(int count) throws Exception {
     IntStream.rangeClosed(1, count).forEach(number -> fixture.award(attempt(number)));

@@ -144,6 +144,23 @@ class ReattachmentTest {
     assertThat(second.read()).isInstanceOf(WorkMessage.WorkFailure.class);
   }
 
+  @Test
+  void codeVersionIsSentAgainOnANewStream() throws Exception {
+    RawWorkStream first = award();
+    events.nextOfWorker();
+    attempts.confirm(assignment, true);
+    first.read();
+    attempts.runs(assignment, "v2");
+    assertThat(first.read()).isEqualTo(new WorkMessage.Running("v2"));
+
+    RawWorkStream second = award();
+    events.nextOfWorker();
+    attempts.confirm(assignment, false);
+
+    assertThat(second.read()).isInstanceOf(WorkMessage.Confirmation.class);
+    assertThat(second.read()).isEqualTo(new WorkMessage.Running("v2"));
+  }
+
   private static WorkMessage log(long end, String text) {
     return new WorkMessage.Log(new LogPiece(end, Bytes.wrap(text.getBytes(UTF_8))));
   }

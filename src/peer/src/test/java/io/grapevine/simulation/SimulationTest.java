@@ -116,6 +116,8 @@ class SimulationTest {
             SchedulerEffect.Faulted.class,
             // It ends a pause, and the worlds check that every pause is kept.
             SchedulerEvent.RunRequested.class,
+            // It only labels an attempt, and the code of simulated workers has no version.
+            SchedulerEvent.AttemptEvent.RunBegan.class,
             // With a store that does not outlive the process.
             SchedulerEvent.CancelAll.class));
     return expected;

@@ -2,6 +2,7 @@ package io.grapevine.testing;
 
 import io.grapevine.coordination.JobTrees;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
 import java.util.List;
 import java.util.Optional;
 
@@ -29,6 +30,11 @@ public interface StubJobTrees extends JobTrees {
 
   @Override
   default Optional<String> obstacle(JobId parent) {
+    return Optional.empty();
+  }
+
+  @Override
+  default Optional<Part> partOf(JobSpec child) {
     return Optional.empty();
   }
 }

@@ -31,6 +31,11 @@ public record Content(String mediaType, Bytes bytes, Digest digest, FileList fil
    */
   public static final String FIELDS = "application/vnd.grapevine.fields+json";
 
+  /**
+   * Ends the media type of a payload that is the result of another job. So a retry keeps that fact.
+   */
+  public static final String PIPED = ";piped=true";
+
   private static final int MAX_MEDIA_TYPE_LENGTH = 255;
 
   /**
@@ -57,14 +62,18 @@ public record Content(String mediaType, Bytes bytes, Digest digest, FileList fil
     return of(mediaType, body, FileList.EMPTY);
   }
 
-  /** A content with files. If they are a lone file, the media type and the body are ignored. */
+  /**
+   * A content with files. If they are a lone file, it has the media type and the bytes of that
+   * file.
+   */
   public static Content of(String mediaType, Blob body, FileList files) {
     if (!files.isLone()) {
       return new Content(mediaType, body.bytes(), body.digest(), files);
     }
     FileEntry file = files.iterator().next();
+    String type = ListTypes.plainMediaType(file.mediaType());
     return new Content(
-        ListTypes.plainMediaType(file.mediaType()),
+        mediaType.endsWith(PIPED) ? piped(type) : type,
         file.blob().bytes(),
         file.blob().digest(),
         files);
@@ -73,6 +82,12 @@ public record Content(String mediaType, Bytes bytes, Digest digest, FileList fil
   /** A value that is one file. */
   public static Content ofFile(String name, String mediaType, Blob blob) {
     return of(BINARY, Blob.EMPTY, FileList.of(List.of(new FileEntry("", name, mediaType, blob))));
+  }
+
+  /** Appends {@link #PIPED} to a media type, or to that of any bytes if it is too long. */
+  public static String piped(String mediaType) {
+    return (mediaType.length() + PIPED.length() > MAX_MEDIA_TYPE_LENGTH ? BINARY : mediaType)
+        + PIPED;
   }
 
   /** Returns a stand-in with other bytes and without files. The digest is not recomputed. */

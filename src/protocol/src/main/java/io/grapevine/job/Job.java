@@ -65,6 +65,11 @@ public record Job(
     return attempts.isEmpty() ? null : attempts.getLast().worker();
   }
 
+  /** The version of the code of the latest attempt, once that has ended. */
+  public @Nullable String codeVersion() {
+    return attempts.isEmpty() ? null : attempts.getLast().codeVersion();
+  }
+
   /** The latest attempt that is not over. */
   public Optional<Attempt> openAttempt() {
     return attempts.reversed().stream().filter(attempt -> attempt.end() == null).findFirst();
@@ -234,6 +239,7 @@ public record Job(
    * @param progress the latest report of the handler, also after the end; absent before the first
    * @param progressAt when that report came
    * @param stackTrace of the handler, if it has failed with one
+   * @param codeVersion of the code that has run it; absent before the end, and if it has none
    * @param lapse present while the attempt is open and its contact is not {@link Contact#HEARD}
    */
   public record Attempt(
@@ -249,6 +255,7 @@ public record Job(
       @Nullable Progress progress,
       @Nullable Instant progressAt,
       @Nullable String stackTrace,
+      @Nullable String codeVersion,
       JobEvent.@Nullable ContactChanged lapse) {
     private static Attempt of(JobEvent.Awarded awarded, int number) {
       return new Attempt(
@@ -261,6 +268,7 @@ public record Job(
           null,
           null,
           "",
+          null,
           null,
           null,
           null,
@@ -286,6 +294,7 @@ public record Job(
           progress,
           progressAt,
           stackTrace,
+          codeVersion,
           change.contact() == Contact.HEARD ? null : change);
     }
 
@@ -303,6 +312,7 @@ public record Job(
           progress,
           progressAt,
           stackTrace,
+          codeVersion,
           lapse);
     }
 
@@ -320,6 +330,7 @@ public record Job(
           next,
           at,
           stackTrace,
+          codeVersion,
           lapse);
     }
 
@@ -338,6 +349,7 @@ public record Job(
           progress,
           progressAt,
           trace,
+          it.codeVersion(),
           null);
     }
   }

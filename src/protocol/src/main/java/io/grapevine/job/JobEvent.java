@@ -136,6 +136,7 @@ public sealed interface JobEvent {
    * An attempt is over.
    *
    * @param verdict the failure that the worker reported; absent if the work did not fail
+   * @param codeVersion of the code that has run it; absent if its worker has named none
    */
   record AttemptEnded(
       JobId job,
@@ -143,8 +144,20 @@ public sealed interface JobEvent {
       AttemptId attempt,
       AttemptEnd end,
       String detail,
-      @Nullable Failure verdict)
-      implements JobEvent {}
+      @Nullable Failure verdict,
+      @Nullable String codeVersion)
+      implements JobEvent {
+    /** The end of an attempt whose code has no version. */
+    public AttemptEnded(
+        JobId job,
+        Instant at,
+        AttemptId attempt,
+        AttemptEnd end,
+        String detail,
+        @Nullable Failure verdict) {
+      this(job, at, attempt, end, detail, verdict, null);
+    }
+  }
 
   /**
    * The job has a list of children, and waits for them in the store.

@@ -71,6 +71,9 @@ final class Attempt {
   /** Whether the requester had no room when the result was last announced. */
   boolean isResultWaiting;
 
+  /** The version of the code that runs it, once its worker has named one. */
+  @Nullable String codeVersion;
+
   /** When the worker last confirmed the award. */
   Instant confirmedAt = Instant.EPOCH;
 

@@ -342,6 +342,7 @@ final class JobAttempts implements WaitingJob {
       case AttemptEvent.ResultReceived result -> resultReceived(attempt, result);
       case AttemptEvent _ when isOver() || !attempt.isOpen() -> {}
       case AttemptEvent.AwardConfirmed _ -> confirmed(attempt);
+      case AttemptEvent.RunBegan it -> attempt.codeVersion = it.codeVersion();
       case AttemptEvent.AwardDeclined it -> declined(attempt, it.reason(), it.detail());
       case AttemptEvent.DialFailed it ->
           detector.dialFailed(attempt, it.detail()).ifPresent(this::failOver);
@@ -852,7 +853,8 @@ final class JobAttempts implements WaitingJob {
     attempt.ended(end, detail);
     registry.ended(attempt, now());
     writeAhead.record(
-        new JobEvent.AttemptEnded(spec.id(), now(), attempt.id, end, detail, attempt.failure));
+        new JobEvent.AttemptEnded(
+            spec.id(), now(), attempt.id, end, detail, attempt.failure, attempt.codeVersion));
     switch (end) {
       // The worker has ended the attempt itself, or is about to get the acknowledgement.
       case SUCCEEDED, DECLINED, WORK_FAILED, HANDED_BACK, NOT_BEGUN -> {}

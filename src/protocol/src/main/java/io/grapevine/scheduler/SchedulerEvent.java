@@ -182,6 +182,9 @@ public sealed interface SchedulerEvent {
     /** The worker accepted the award and waits for the payload, or has it already. */
     record AwardConfirmed(AttemptId attempt) implements AttemptEvent {}
 
+    /** The worker has begun the attempt with this version of its owner's code. */
+    record RunBegan(AttemptId attempt, String codeVersion) implements AttemptEvent {}
+
     /** The worker declined the award. */
     record AwardDeclined(AttemptId attempt, DeclineReason reason, String detail)
         implements AttemptEvent {}

@@ -1,10 +1,12 @@
 package io.grapevine.service;
 
 import io.grapevine.starter.Peer;
+import java.io.Closeable;
 import java.security.Security;
 import java.util.List;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Import;
 import sun.misc.Signal;
 
@@ -21,14 +23,28 @@ public class GrapevineService {
 
   /** Runs the service until the process is told to stop. */
   public static void main(String[] settings) {
+    var _ = start(settings);
+  }
+
+  /**
+   * Starts the service. Closing the result drains and stops it, so that it can be started again.
+   */
+  public static Closeable start(String[] settings) {
     // Shorten the JDK's DNS cache from 30 s, since a name may resolve to peers that come and go.
     Security.setProperty("networkaddress.cache.ttl", "5");
     // The variables DEBUG and TRACE belong to the application beside this peer. --debug still
     // works.
     System.getProperties().putIfAbsent("debug", "false");
     System.getProperties().putIfAbsent("trace", "false");
-    Peer peer = SpringApplication.run(GrapevineService.class, settings).getBean(Peer.class);
-    Runtime.getRuntime().addShutdownHook(new Thread(() -> hurryAtNextSignal(peer)));
+    ConfigurableApplicationContext context =
+        SpringApplication.run(GrapevineService.class, settings);
+    Peer peer = context.getBean(Peer.class);
+    Thread hook = new Thread(() -> hurryAtNextSignal(peer));
+    Runtime.getRuntime().addShutdownHook(hook);
+    return () -> {
+      context.close();
+      Runtime.getRuntime().removeShutdownHook(hook);
+    };
   }
 
   /** The first signal lets running jobs finish, and a second one hands them back. */

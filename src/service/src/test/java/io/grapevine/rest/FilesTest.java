@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.grapevine.job.Content;
 import io.grapevine.job.ListTypes;
@@ -36,7 +37,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.http.ContentDisposition;
 import tools.jackson.databind.JsonNode;
 
-/** Forms, uploads and downloads over HTTP, with one real peer. */
+/** Forms, uploads, downloads and the parts of trees over HTTP, with one real peer. */
 @Tag("slow")
 class FilesTest {
   private static final String ADA = "ada-0123456789abcdef";
@@ -73,6 +74,8 @@ class FilesTest {
             exchange.getResponseBody().write(body);
           }
         });
+    endpoint.createContext("/split", FilesTest::split);
+    endpoint.createContext("/reject", FilesTest::reject);
     endpoint.start();
     String url = "http://127.0.0.1:" + endpoint.getAddress().getPort();
     Path script =
@@ -94,12 +97,38 @@ class FilesTest {
             "--grapevine.identity.key-file=" + data.resolve("peer.key"),
             "--grapevine.http.endpoints.mirror=" + url,
             "--grapevine.http.endpoints.form=" + url + "/form",
+            "--grapevine.http.endpoints.split=" + url + "/split",
+            "--grapevine.http.endpoints.reject=" + url + "/reject",
+            "--grapevine.worker.attributes.code-version=v2",
             "--grapevine.process.commands.cat.arguments=sh," + script,
             "--grapevine.jobs.max-client-waiting-size=4MB",
             "--grapevine.storage.url=jdbc:sqlite:" + data.resolve("store.db"),
             "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
             "--grapevine.network.mdns=false",
             "--grapevine.network.port-mapping=false");
+  }
+
+  /** Returns the payload as a list of children. */
+  private static void split(HttpExchange exchange) throws IOException {
+    respond(exchange, 200, ListTypes.CHILDREN, exchange.getRequestBody().readAllBytes());
+  }
+
+  /** Fails with an error that shows two headers of the request. */
+  private static void reject(HttpExchange exchange) throws IOException {
+    var headers = exchange.getRequestHeaders();
+    String error =
+        "{'error':'%s, piped: %s','trace':'in line 7'}"
+            .formatted(headers.getFirst(TYPE), headers.getFirst("Grapevine-Piped"));
+    respond(exchange, 400, Content.JSON, quoted(error).getBytes(UTF_8));
+  }
+
+  private static void respond(HttpExchange exchange, int status, String type, byte[] body)
+      throws IOException {
+    try (exchange) {
+      exchange.getResponseHeaders().set(TYPE, type);
+      exchange.sendResponseHeaders(status, body.length);
+      exchange.getResponseBody().write(body);
+    }
   }
 
   @AfterAll
@@ -122,6 +151,7 @@ class FilesTest {
     JsonNode result = valueOf(job, "result");
     assertThat(job.at("/result/mediaType").asString()).isEqualTo(Content.FIELDS);
     assertThat(result).isEqualTo(valueOf(job, "payload"));
+    assertThat(result.path("mediaType").asString()).isEqualTo(Content.FIELDS);
     assertThat(result.path("json"))
         .hasToString(quoted("{'page':[null,null],'width':'6ä','logo':null}"));
     assertThat(result.findValuesAsString("place")).containsExactly("/page/0", "/page/1", "/logo");
@@ -395,6 +425,9 @@ class FilesTest {
               assertThat(file.path("gone")).hasToString("true");
               answer(get(file.path("url").asString()), 410, "Problem");
             });
+    String search = "jobs?parent=" + tree.path("id").asString() + "&search=";
+    assertThat(answer(get(search + "mirror"), 200, "JobPage").path("items")).hasSize(2);
+    assertThat(answer(get(search + "part"), 200, "JobPage").path("items")).isEmpty();
     assertThat(tree.findValuesAsString("url"))
         .map(url -> get(url).body())
         .containsExactly("part", "part");
@@ -419,6 +452,85 @@ class FilesTest {
     assertThat(lines.get(1)).endsWith("/same.txt one");
     assertThat(lines.get(2)).endsWith("/same.txt two");
     await().until(() -> Files.notExists(Path.of(lines.getFirst())));
+  }
+
+  @Test
+  void failedTreeNamesItsDeepestPartWithItsFilesAndItsTrace() throws Exception {
+    String list =
+        form(
+            children("{'type':'mirror','payload':1}", "{'type':'split','files':{'':0}}"),
+            file("0", "scene.txt", quoted("{'type':'reject','payload':1}\n")));
+
+    JsonNode tree = answer(submit(ADA, "form", list, TYPE, "text/plain"), 200, "Job");
+
+    JsonNode part = answer(get("jobs/" + tree.at("/failure/job").asString()), 200, "Job");
+    assertThat(part.path("type").asString()).isEqualTo("reject");
+    assertThat(part.path("part")).hasToString(quoted("{'number':1,'files':[]}"));
+    assertThat(tree.at("/failure/stackTrace").asString()).isEqualTo("in line 7");
+    assertThat(tree.at("/failure/detail").asString())
+        .contains(
+            "child 1 of child 2 (scene.txt), a job of the type reject on "
+                + part.path("workerName").asString());
+    JsonNode listed =
+        answer(get("jobs?type=split&parent=" + tree.path("id").asString()), 200, "JobPage")
+            .at("/items/0");
+    assertThat(listed.path("part")).hasToString(quoted("{'number':2,'files':['scene.txt']}"));
+    assertThat(listed.path("failure").propertyNames()).doesNotContain("job", "stackTrace");
+  }
+
+  @Test
+  void codeVersionIsAnnouncedRecordedAndCountedAlsoForReusedChildren() throws Exception {
+    String list =
+        quoted("{'type':'mirror','payload':1}\n".repeat(2) + "{'type':'reject','payload':1}\n");
+
+    JsonNode tree = answer(submit(ADA, "split", list, TYPE, "text/plain"), 200, "Job");
+
+    assertThat(RestTest.JSON.readTree(get("workers").body()).findValuesAsString("codeVersion"))
+        .containsExactly("v2");
+    assertThat(
+            answer(get("jobs?parent=" + tree.path("id").asString()), 200, "JobPage")
+                .findValuesAsString("codeVersion"))
+        .containsExactly("v2", "v2", "v2");
+    assertThat(List.of(tree, retried(tree)))
+        .map(it -> it.at("/children/codeVersions").toString())
+        .containsOnly(quoted("{'mirror':{'v2':2},'reject':{'v2':1}}"));
+  }
+
+  @Test
+  void progressOfAParentCountsItsLastStep() throws Exception {
+    String list = quoted("{'type':'mirror','payload':1}\n{'type':'unserved','last':true}\n");
+    String path =
+        pathOf(
+            answer(submit(ADA, "split", list, TYPE, "text/plain", "Prefer", "wait=0"), 202, "Job"));
+
+    JsonNode tree =
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .until(
+                () -> answer(get(path, "Prefer", "wait=0"), 200, "Job"),
+                it -> it.path("children").hasNonNull("lastStep"));
+
+    assertThat(tree.at("/progress/percent").asInt()).isEqualTo(50);
+    assertThat(tree.at("/progress/message").asString()).isEqualTo("Waiting for its last step");
+  }
+
+  @Test
+  void endpointLearnsThatAPayloadIsPipedAlsoInARetry() throws Exception {
+    JsonNode source = succeeded(submit(ADA, "mirror", "{}", TYPE, Content.JSON));
+    String chained = quoted("{'type':'reject','payloadFrom':" + source.path("id") + "}");
+
+    JsonNode piped = answer(call(ADA, "POST", "jobs", chained, TYPE, Content.JSON), 200, "Job");
+    JsonNode plain = answer(submit(ADA, "reject", "{}", TYPE, Content.JSON), 200, "Job");
+
+    assertThat(List.of(piped, retried(piped)))
+        .map(it -> it.at("/failure/detail").asString())
+        .allMatch(it -> it.startsWith("application/json, piped: true"));
+    assertThat(plain.at("/failure/detail").asString()).startsWith("application/json, piped: null");
+  }
+
+  private static JsonNode retried(JsonNode job) throws Exception {
+    JsonNode retry = RestTest.JSON.readTree(call(ADA, "POST", pathOf(job) + "/retry", "").body());
+    return answer(get(pathOf(retry)), 200, "Job");
   }
 
   private static String form(String... parts) {

@@ -36,8 +36,8 @@ public record FanOut(
   }
 
   /**
-   * Adds a last step whose payload is an object without this member, which then gets the list of
-   * results.
+   * Adds a last step whose payload is an object in which this member is absent or null. The member
+   * then gets the list of results.
    */
   public FanOut then(JobBuilder step, String member) {
     return new FanOut(children, step, member);

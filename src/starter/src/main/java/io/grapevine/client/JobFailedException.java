@@ -7,7 +7,14 @@ public final class JobFailedException extends RuntimeException {
   private final transient JobInfo job;
 
   public JobFailedException(JobInfo job) {
-    super("Job %s ended as %s: %s".formatted(job.id(), job.status(), job.failure().orElse("")));
+    this(job, "");
+  }
+
+  /** An exception with further lines, such as those about the failed part of a tree. */
+  public JobFailedException(JobInfo job, String details) {
+    super(
+        "Job %s ended as %s: %s%s"
+            .formatted(job.id(), job.status(), job.failure().orElse(""), details));
     this.job = job;
   }
 

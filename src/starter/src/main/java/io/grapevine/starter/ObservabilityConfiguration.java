@@ -21,6 +21,7 @@ import io.grapevine.observability.JobTraces;
 import io.grapevine.observability.NetworkMeters;
 import io.grapevine.observability.PeerGauges;
 import io.grapevine.observability.Spans;
+import io.grapevine.observability.TraceRelay;
 import io.grapevine.starter.settings.PeerProperties;
 import io.grapevine.starter.settings.Role;
 import io.grapevine.storage.sql.GroupWriter;
@@ -31,6 +32,7 @@ import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.micrometer.tracing.Tracer;
 import io.micrometer.tracing.propagation.Propagator;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
@@ -54,18 +56,26 @@ class ObservabilityConfiguration {
 
   @Bean
   PeerObservers grapevinePeerObservers(
-      JobLog log, @Nullable Meters meters, ObjectProvider<Spans> tracer) {
-    CoordinationListener jobs = log;
+      JobLog log,
+      @Nullable Meters meters,
+      ObjectProvider<Spans> tracer,
+      @Nullable TraceRelay relay) {
+    List<CoordinationListener> listeners = new ArrayList<>(List.of(log));
     JobTracing tracing = JobTracing.NONE;
     Spans spans = tracer.getIfAvailable();
     if (spans != null) {
-      JobTraces traces = new JobTraces(spans, jobs);
+      JobTraces traces = new JobTraces(spans, log);
       tracing = traces;
-      jobs = traces;
+      listeners.set(0, traces);
+    } else if (relay != null) {
+      tracing = relay;
+      listeners.add(relay);
     }
-    return meters == null
-        ? new PeerObservers(NetworkObserver.NONE, List.of(jobs), tracing)
-        : new PeerObservers(meters.network(), List.of(meters.jobs(), jobs), tracing);
+    if (meters != null) {
+      listeners.addFirst(meters.jobs());
+    }
+    return new PeerObservers(
+        meters == null ? NetworkObserver.NONE : meters.network(), listeners, tracing);
   }
 
   record Meters(NetworkObserver network, CoordinationListener jobs) {}

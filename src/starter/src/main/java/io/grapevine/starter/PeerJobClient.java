@@ -21,6 +21,7 @@ import io.grapevine.coordination.Child;
 import io.grapevine.coordination.ChildList;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.Cron;
+import io.grapevine.coordination.FailedPart;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobRequest;
@@ -362,7 +363,13 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   private JobResult resultOf(Job job, Outcome outcome) {
     if (!outcome.hasResult()) {
-      throw new JobFailedException(view(job));
+      throw new JobFailedException(
+          view(job),
+          ask(() -> FailedPart.of(job, service().store()))
+              .map(
+                  part ->
+                      "\n" + part.describe(service().names()) + "\n" + part.stackTrace().orElse(""))
+              .orElse(""));
     }
     JobId id = ClientViews.id(job.id());
     Content content = ask(() -> service().store().result(job.id())).orElseThrow(() -> unknown(id));

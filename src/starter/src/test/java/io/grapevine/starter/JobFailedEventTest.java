@@ -2,6 +2,7 @@ package io.grapevine.starter;
 
 import static io.grapevine.starter.TestApplications.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.client.FanOut;
@@ -100,6 +101,12 @@ class JobFailedEventTest {
     assertThat(eventsUntil(jobs.batch("print", List.of(1)).submit()))
         .map(JobInfo::status)
         .containsOnly(JobStatus.FAILED);
+  }
+
+  @Test
+  void exceptionOfAParentHasTheStackTraceOfItsChild() {
+    assertThatThrownBy(() -> jobs.await(jobs.submit("book", null), PATIENCE))
+        .hasMessageContaining("Printer.print(");
   }
 
   private List<JobInfo> eventsUntil(JobId last) {

@@ -97,6 +97,23 @@ class JobHandlerTest {
       return party(pets).then(jobs.job("generic", Map.of("dogs", List.of())), "cats");
     }
 
+    record Guests(String host, @Nullable List<Pet> pets) {}
+
+    @JobHandler("hosted-party")
+    FanOut hostedParty(List<Pet> pets) {
+      return party(pets).then(jobs.job("guests", new Guests("Zoë", null)), "pets");
+    }
+
+    @JobHandler("guests")
+    String guests(Guests guests) {
+      return guests.host() + guests.pets();
+    }
+
+    @JobHandler("festival")
+    FanOut festival(List<Pet> pets) {
+      return FanOut.of(List.of(jobs.job("party", pets)));
+    }
+
     @JobHandler("two-parties")
     FanOut twoParties(List<Pet> pets) {
       return party(pets).then(jobs.job("party", null));
@@ -263,6 +280,19 @@ class JobHandlerTest {
     assertThat(run("party", pets).as(Pet[].class)).extracting(Pet::age).containsExactly(4, 2);
     assertThat(run("two-parties", pets).as(Pet[].class)).extracting(Pet::age).containsExactly(5, 3);
     assertThat(run("first-cat", pets).as(String.class)).isEqualTo("Leo");
+  }
+
+  @Test
+  void lastStepGetsTheResultsInThePlaceOfARecordsNull() throws Exception {
+    assertThat(run("hosted-party", List.of(new Pet("Leo", 3))).as(String.class))
+        .isEqualTo("Zoë" + List.of(new Pet("Leo", 4)));
+  }
+
+  @Test
+  void failureOfANestedTreeNamesItsDeepestPart() {
+    assertThatExceptionOfType(JobFailedException.class)
+        .isThrownBy(() -> run("festival", List.of(new Pet("Leo", 3), new Pet("Max", -1))))
+        .withMessageContaining("child 2 of child 1, a job of the type payload on ");
   }
 
   @Test

@@ -6,6 +6,7 @@ import io.grapevine.coordination.loop.DeadlineListener;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.job.message.Sample;
+import io.grapevine.job.selection.Attributes;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -18,7 +19,7 @@ import java.util.function.Supplier;
 
 /**
  * Announces the work types and the load of this peer: often at the start, later once per {@link
- * Announcement#interval}, and within a second after a change of the work types.
+ * Announcement#interval}, and within a second after a change of the work types or the code.
  */
 final class Announcer implements DeadlineListener {
   private static final Duration FIRST_INTERVAL = Duration.ofSeconds(1);
@@ -32,6 +33,7 @@ final class Announcer implements DeadlineListener {
   private Instant next;
   private SortedSet<WorkType> workTypes = Collections.emptySortedSet();
   private Map<WorkType, String> obstacles = Map.of();
+  private Attributes attributes = Attributes.NONE;
 
   Announcer(Supplier<Announcement> announcement, Consumer<Announcement> audience, Instant start) {
     this.announcement = announcement;
@@ -71,7 +73,9 @@ final class Announcer implements DeadlineListener {
       due = now.plus(interval);
       interval = interval.multipliedBy(2);
       announce(latest);
-    } else if (!latest.workTypes().equals(workTypes) || !latest.obstacles().equals(obstacles)) {
+    } else if (!latest.workTypes().equals(workTypes)
+        || !latest.obstacles().equals(obstacles)
+        || !latest.attributes().equals(attributes)) {
       announce(latest);
     }
     // Align to the full second, like RecentActivity, so that an idle loop wakes only once for both.
@@ -89,6 +93,7 @@ final class Announcer implements DeadlineListener {
   private void announce(Announcement latest) {
     workTypes = latest.workTypes();
     obstacles = latest.obstacles();
+    attributes = latest.attributes();
     audience.accept(latest);
   }
 }

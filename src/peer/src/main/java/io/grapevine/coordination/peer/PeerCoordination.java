@@ -43,6 +43,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import io.grapevine.scheduler.SchedulerLoad;
+import io.grapevine.work.RunningCode;
 import io.grapevine.worker.WorkerEvent;
 import java.io.IOException;
 import java.time.Duration;
@@ -541,7 +542,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
         available,
         load,
         components.version(),
-        components.worker().attributes(),
+        RunningCode.addTo(components.worker().attributes()),
         directory.interval(available, clock.instant()),
         components.runner().pausedFor(),
         Version.CAPABILITIES,

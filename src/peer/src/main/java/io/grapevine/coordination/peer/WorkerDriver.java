@@ -24,6 +24,7 @@ import io.grapevine.job.selection.Requirements;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.work.RunningCode;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.StoredResult;
 import io.grapevine.worker.Worker;
@@ -325,6 +326,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
 
   private void start(WorkerEffect.StartRun start) {
     runs.put(start.assignment(), start.type());
+    RunningCode.version(config.attributes()).ifPresent(it -> network.runs(start.assignment(), it));
     LOG.debug("attempt {} of type {} runs here", start.assignment(), start.type());
     try {
       runner.start(start, this);

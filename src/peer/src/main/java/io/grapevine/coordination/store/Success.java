@@ -22,7 +22,12 @@ import org.jspecify.annotations.Nullable;
  * @param result the digest in the worker's receipt
  */
 public record Success(
-    @Nullable Instant startedAt, Instant at, Digest result, Usage usage, long reward) {
+    @Nullable Instant startedAt,
+    Instant at,
+    Digest result,
+    Usage usage,
+    long reward,
+    @Nullable String codeVersion) {
 
   /** The form of these last events of a job; empty unless exactly they can be derived from it. */
   public static Optional<Success> of(List<JobEvent> events, Job job) {
@@ -38,7 +43,8 @@ public record Success(
                 events.getLast().at(),
                 receipt.result(),
                 receipt.usage(),
-                outcome.reward()))
+                outcome.reward(),
+                job.codeVersion()))
         .filter(it -> it.events(job).equals(events));
   }
 
@@ -60,7 +66,8 @@ public record Success(
             receipt,
             reward);
     JobEvent ended =
-        new JobEvent.AttemptEnded(job.id(), at, last.id(), AttemptEnd.SUCCEEDED, "", null);
+        new JobEvent.AttemptEnded(
+            job.id(), at, last.id(), AttemptEnd.SUCCEEDED, "", null, codeVersion);
     JobEvent concluded = new JobEvent.Concluded(job.id(), at, outcome);
     return startedAt == null
         ? List.of(ended, concluded)

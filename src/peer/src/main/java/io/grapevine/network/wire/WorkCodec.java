@@ -12,6 +12,7 @@ import io.grapevine.job.Progress;
 import io.grapevine.job.TraceParent;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
+import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import java.nio.ByteBuffer;
@@ -66,6 +67,7 @@ public final class WorkCodec {
     Part.Builder frame = Part.newBuilder().setChannel(channel);
     switch (message) {
       case WorkMessage.Award award -> frame.setAward(encode(award));
+      case WorkMessage.Running(String version) -> frame.getRunningBuilder().setCodeVersion(version);
       case WorkMessage.Reset _ -> frame.setReset(Reset.getDefaultInstance());
       case WorkMessage.Confirmation(boolean hasPayload) ->
           frame.getConfirmationBuilder().setHasPayload(hasPayload);
@@ -162,6 +164,12 @@ public final class WorkCodec {
               frame.getPayload().getTicket(),
               trace(frame.getPayload().getTraceparent(), frame.getPayload().getBaggage()));
       case PROGRESS -> decode(frame.getProgress());
+      case RUNNING ->
+          new WorkMessage.Running(
+              WireFields.text(
+                  frame.getRunning().getCodeVersion(),
+                  Attributes.MAX_VALUE_LENGTH,
+                  "code version"));
       case LOG -> decode(frame.getLog());
       case RESULT -> decode(frame.getResult());
       case FAILURE ->

@@ -59,6 +59,9 @@ public sealed interface WorkMessage {
   record Payload(String mediaType, long size, long ticket, @Nullable TraceParent trace)
       implements WorkMessage {}
 
+  /** From the worker: this version of its owner's code has begun the attempt. */
+  record Running(String codeVersion) implements WorkMessage {}
+
   /** From the worker: the handler has made progress. */
   record Progressed(Progress progress) implements WorkMessage {}
 

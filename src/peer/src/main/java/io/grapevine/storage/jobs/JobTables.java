@@ -417,7 +417,11 @@ final class JobTables {
       long size =
           job.spec().payload().inlineSize()
               + (change.result() == null ? 0 : change.result().inlineSize());
-      Collections.addAll(values, Columns.nanos(job.finishedAt()), size);
+      Collections.addAll(
+          values,
+          Columns.nanos(job.finishedAt()),
+          size,
+          job.spec().parent() == null ? null : job.codeVersion());
       values.addAll(ContentColumns.of(change.result()));
     } else if (job.isParent()) {
       statement = "await_children";

@@ -80,6 +80,12 @@ record ListSummary(int children, boolean hasLastStep, long bytes) {
   private static Optional<String> refusal(Job parent, Child child, ChildPolicy policy)
       throws IOException {
     boolean needsResultsIn = child.isLast() && JoinedResults.areArguments(child.payload());
+    if (needsResultsIn
+        && child.resultsIn() != null
+        && JoinedResults.wouldReplace(child.payload(), child.resultsIn())) {
+      return Optional.of(
+          "has a value in the member that gets the results; leave it out, or make it null");
+    }
     return needsResultsIn == (child.resultsIn() != null)
         ? policy.refusal(parent, child)
         : Optional.of(

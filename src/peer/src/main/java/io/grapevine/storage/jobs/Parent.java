@@ -118,7 +118,13 @@ final class Parent {
       Instant expiresAt) {}
 
   /** A child whose end the parent has not counted yet. */
-  private record Uncounted(JobId job, JobStatus outcome, long bytes, int place) {}
+  private record Uncounted(
+      JobId job,
+      JobStatus outcome,
+      long bytes,
+      int place,
+      String type,
+      @Nullable String codeVersion) {}
 
   /** The parent's row has changed since it was read, so the step has to begin anew. */
   static final class OvertakenException extends RuntimeException {}
@@ -553,9 +559,12 @@ final class Parent {
                 Columns.job(it, "id"),
                 JobStatus.valueOf(it.getString("outcome")),
                 it.getLong("content_size"),
-                it.getInt("place"));
+                it.getInt("place"),
+                it.getString("type"),
+                it.getString("code_version"));
     for (Uncounted child :
         context.call(batch -> batch.query(sql("uncounted_children"), mapper, id(), PORTION))) {
+      Optional.ofNullable(child.codeVersion()).ifPresent(it -> state.ranWith(child.type(), it));
       int sequence = state.ended(child.job(), child.outcome(), child.bytes() + ROW_BYTES);
       writes.add(
           batch -> {

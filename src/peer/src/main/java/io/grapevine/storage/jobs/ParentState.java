@@ -7,6 +7,8 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import java.time.Instant;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -51,6 +53,9 @@ final class ParentState {
     ENDING
   }
 
+  /** So many pairs of a type and a version of the code are counted. */
+  private static final int MAX_VERSIONS = 32;
+
   private record FailedChild(JobId job, JobStatus outcome) {}
 
   private Phase phase = Phase.CHECKING;
@@ -70,6 +75,9 @@ final class ParentState {
   private @Nullable JobId lastStep;
   private @Nullable FailedChild firstFailed;
   private @Nullable Failure stop;
+
+  @SuppressWarnings("FieldCanBeFinal") // Jackson sets it
+  private Map<String, Map<String, Integer>> codeVersions = new TreeMap<>();
 
   static ParentState of(String json) {
     return JSON.readValue(json, ParentState.class);
@@ -138,6 +146,14 @@ final class ParentState {
     succeeded += isSuccess ? 1 : 0;
     failed += isSuccess ? 0 : 1;
     return succeeded + failed;
+  }
+
+  /** Counts the version of the code with which a child has ended. */
+  void ranWith(String type, String version) {
+    if (codeVersions.getOrDefault(type, Map.of()).containsKey(version)
+        || codeVersions.values().stream().mapToInt(Map::size).sum() < MAX_VERSIONS) {
+      codeVersions.computeIfAbsent(type, _ -> new TreeMap<>()).merge(version, 1, Integer::sum);
+    }
   }
 
   /**
@@ -252,6 +268,12 @@ final class ParentState {
 
   JobTrees.Counts counts(int running) {
     return new JobTrees.Counts(
-        listed(), lastStep == null ? running : 0, succeeded, failed, lastStep);
+        listed(),
+        lastStep == null ? running : 0,
+        succeeded,
+        failed,
+        lastStep,
+        firstFailed(),
+        codeVersions);
   }
 }

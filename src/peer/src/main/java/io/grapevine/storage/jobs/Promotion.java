@@ -3,6 +3,7 @@ package io.grapevine.storage.jobs;
 import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.Retries;
+import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
@@ -258,7 +259,7 @@ final class Promotion {
       Ended source = requireNonNull(sources.get(job.id()));
       payloads.add(
           new Object[] {
-            ListTypes.plainMediaType(requireNonNull(source.resultType())),
+            Content.piped(ListTypes.plainMediaType(requireNonNull(source.resultType()))),
             Columns.id(source.id()),
             Columns.id(job.id())
           });

@@ -4,9 +4,14 @@ import io.grapevine.coordination.JobTrees;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
+import io.grapevine.job.FileEntry;
+import io.grapevine.job.FileList;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
+import io.grapevine.job.data.Blob;
+import io.grapevine.network.wire.WorkMessage.Part;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.ContentColumns;
 import io.grapevine.storage.sql.Database;
@@ -29,6 +34,8 @@ import org.springframework.jdbc.core.RowMapper;
 final class SqlJobTrees implements JobTrees {
   /** The most children that one query returns with their results. */
   static final int PAGE = 250;
+
+  private static final int FILES_NAMED = 5;
 
   private static final Failure GONE =
       Failure.permanent(FailureCode.INTERNAL, "The child was deleted, or is damaged.");
@@ -58,6 +65,25 @@ final class SqlJobTrees implements JobTrees {
     return query("count_children", mapper, (Object) Columns.id(parent)).stream()
         .findFirst()
         .orElse(Counts.NONE);
+  }
+
+  @Override
+  public Optional<Part> partOf(JobSpec child) {
+    RowMapper<Part> mapper =
+        (row, _) -> {
+          FileList files =
+              row.getBytes("payload") == null
+                  ? FileList.EMPTY
+                  : ContentColumns.read(row, "payload", Blob.Source.NONE).files();
+          // A long list is outside the row, and may be gone.
+          return new Part(
+              row.getInt("place"),
+              files.text().bytes().isLarge()
+                  ? List.of()
+                  : files.stream().limit(FILES_NAMED).map(FileEntry::name).toList());
+        };
+    byte[] id = Columns.id(child.id());
+    return query("part_of", mapper, id, id).stream().findFirst();
   }
 
   @Override

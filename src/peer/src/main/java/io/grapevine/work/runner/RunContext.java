@@ -52,7 +52,16 @@ final class RunContext implements WorkContext, AutoCloseable {
 
   @Override
   public Content payload() {
-    return run.payload();
+    Content it = run.payload();
+    return isPiped()
+        ? new Content(
+            it.mediaType().replace(Content.PIPED, ""), it.bytes(), it.digest(), it.files())
+        : it;
+  }
+
+  @Override
+  public boolean isPiped() {
+    return run.payload().mediaType().endsWith(Content.PIPED);
   }
 
   @Override

@@ -83,12 +83,13 @@ FROM ${rows starts integer, status text, worker text, version integer, history t
 WHERE jobs.id ${equals given.id} AND jobs.owner = given.owner AND (given.starts = 0 OR cancellation IS NULL)
 
 -- name: finish_job
-UPDATE jobs SET outcome = given.status, finished_at = given.finished_at, payload_size = coalesce(payload_size, inline_size, content_size),
+UPDATE jobs SET outcome = given.status, finished_at = given.finished_at, code_version = given.code_version,
+  payload_size = coalesce(payload_size, inline_size, content_size),
   content_size = given.size + (SELECT coalesce(sum(length(piece)), 0) FROM job_logs WHERE job = jobs.id),
   result_type = given.result_type, result_digest = given.result_digest, result = given.result, result_whole_size = given.result_whole_size,
   status = given.status, worker = given.worker, version = given.version, history = given.history
 FROM ${rows
-  finished_at bigint, size bigint, result_type text, result_digest bytea, result bytea, result_whole_size bigint,
+  finished_at bigint, size bigint, code_version text, result_type text, result_digest bytea, result bytea, result_whole_size bigint,
   status text, worker text, version integer, history text, id bytea, owner text}
 WHERE jobs.id ${equals given.id} AND jobs.owner = given.owner
 

@@ -62,8 +62,8 @@ SELECT job FROM children WHERE parent = ? AND place > ? AND place <= ? ORDER BY 
 
 -- name: uncounted_children
 WITH next AS MATERIALIZED (
-  SELECT id, parent, outcome, content_size FROM jobs WHERE parent = ? AND counted IS NULL AND outcome IS NOT NULL LIMIT ?)
-SELECT id, outcome, content_size, (SELECT place FROM children WHERE parent = next.parent AND job = id) AS place
+  SELECT id, parent, outcome, content_size, type, code_version FROM jobs WHERE parent = ? AND counted IS NULL AND outcome IS NOT NULL LIMIT ?)
+SELECT id, outcome, content_size, type, code_version, (SELECT place FROM children WHERE parent = next.parent AND job = id) AS place
 FROM next ORDER BY place
 
 -- name: mark_counted
@@ -84,6 +84,12 @@ ${select_ended} AND ended > ? AND ended <= ? ORDER BY ended
 
 -- name: ended_by_place
 ${select_ended} AND place > ? AND place <= ? AND ended + 0 > 0 ORDER BY place
+
+-- name: part_of
+-- The row has the present parent, which after a retry is not the one in the submission.
+SELECT place, payload_type, payload_digest, payload_whole_size, CASE WHEN payload_whole_size IS NOT NULL THEN payload END AS payload
+FROM children CROSS JOIN submissions
+WHERE parent = (SELECT parent FROM jobs WHERE id = ?) AND children.job = ? AND submissions.job ${equals children.job}
 
 -- name: sequence_of
 SELECT ended FROM children WHERE parent = ? AND place = ? AND ended + 0 > 0

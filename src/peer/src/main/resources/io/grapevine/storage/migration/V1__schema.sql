@@ -37,6 +37,7 @@ CREATE TABLE jobs (
   status       TEXT     NOT NULL,
   outcome      TEXT,              -- the status again, once it is final
   worker       TEXT,              -- of the latest attempt
+  code_version TEXT,              -- of that attempt, once a child is over
   batch        ${bytes},          -- its own id if it is a batch
   parent       ${bytes},          -- whose child it is
   counted      INTEGER,           -- 1 once that parent has heard of its end

@@ -67,6 +67,30 @@ class AnnouncerTest {
         .isEqualTo(40);
   }
 
+  @Test
+  void changedCodeVersionIsAnnouncedAtOnce() {
+    long[] second = {0};
+    List<Long> seconds = new ArrayList<>();
+    Announcer announcer =
+        new Announcer(
+            () ->
+                JobSamples.announcement(
+                    CoordinationSamples.SELF,
+                    "",
+                    new TreeSet<>(),
+                    null,
+                    "1",
+                    Attributes.of(Map.of("code-version", second[0] < 5 ? "v1" : "v2"))),
+            _ -> seconds.add(second[0]),
+            CoordinationSamples.T0);
+
+    for (; second[0] < 10; second[0]++) {
+      announcer.deadlineReached(CoordinationSamples.T0.plusSeconds(second[0]));
+    }
+
+    assertThat(seconds).containsExactly(0L, 1L, 3L, 5L, 7L);
+  }
+
   /** The seconds between the first two announcements, while new peers join all the time. */
   private static long pauseAfterTheFirst(int peer, LongFunction<Duration> intervalAt) {
     long[] second = {0};

@@ -213,6 +213,7 @@ class ProtocolVectorsTest {
     work("award", award, new byte[0]);
     work("confirmation", new WorkMessage.Confirmation(false), new byte[0]);
     work("payload", new WorkMessage.Payload(PAYLOAD.mediaType(), PAYLOAD.size(), 0, null), content);
+    work("running", new WorkMessage.Running("1.4.2"), new byte[0]);
     stream("heartbeat", frame(NO_RECEIPTS), new byte[0]);
     work(
         "log",

@@ -175,7 +175,7 @@ public final class RandomValues {
   }
 
   WorkMessage workMessage() {
-    return switch (random.nextInt(11)) {
+    return switch (random.nextInt(12)) {
       case 0 -> award();
       case 1 -> new WorkMessage.Confirmation(random.nextBoolean());
       case 2 -> new WorkMessage.Decline(constant(DeclineReason.class), text(200));
@@ -200,7 +200,7 @@ public final class RandomValues {
               new LogPiece(
                   random.nextLong(Digest.SIZE_BYTES, Long.MAX_VALUE),
                   Bytes.wrap(digest().toBytes())));
-
+      case 10 -> new WorkMessage.Running(text(200));
       default -> new WorkMessage.Cancel(text(200));
     };
   }

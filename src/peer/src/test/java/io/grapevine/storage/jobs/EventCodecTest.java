@@ -188,6 +188,9 @@ class EventCodecTest {
     all.add(
         new JobEvent.FannedOut(
             job(8), delivered.at(), delivered.outcome(), Bytes.wrap(new byte[] {1, 2, 3})));
+    all.add(
+        new JobEvent.AttemptEnded(
+            job(7), START, ATTEMPT, AttemptEnd.TIMED_OUT, "after 2 s", null, "v2"));
     return all;
   }
 

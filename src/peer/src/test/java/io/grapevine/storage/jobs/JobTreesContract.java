@@ -263,6 +263,7 @@ abstract class JobTreesContract {
             "{'delay':'PT9000000000000000000S'}",
             "{'resultsIn':'a'}",
             "{'last':true,'payload':{}}",
+            "{'last':true,'payload':{'a':[]},'resultsIn':'a'}",
             "{'type':'login','last':true,'payload':{},'resultsIn':'a'}",
             LAST + LAST);
     for (String entry : wrong) {

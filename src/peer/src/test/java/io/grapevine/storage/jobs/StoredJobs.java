@@ -168,7 +168,12 @@ public final class StoredJobs {
   static List<JobEvent> rewarded(int number, Content result, long reward) {
     Job awarded = Job.of(List.of(submitted(number), success(number, result).getFirst()));
     return new Success(
-            START, START.plusSeconds(number), result.digest(), JobSamples.usage(result), reward)
+            START,
+            START.plusSeconds(number),
+            result.digest(),
+            JobSamples.usage(result),
+            reward,
+            "v2")
         .events(awarded);
   }
 

@@ -279,7 +279,8 @@ abstract class StoredQueueContract {
     store.claim(StoredJobs.claimWithoutAwards(Lanes.of(chained.spec().withPayload(result)), 1));
     Content payload =
         Job.of(owner.await(Claimed.class, _ -> true).jobs().getFirst().history()).spec().payload();
-    assertThat(payload.from(result.bytes())).isEqualTo(result);
+    assertThat(payload.from(result.bytes()))
+        .isEqualTo(Content.of("image/png;piped=true", result.body()));
     assertThat(payload.bytes().array()).isEqualTo(result.bytes().array());
     store.append(refused(2), null).join();
     delete(2);

@@ -12,6 +12,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.job.data.Digest;
+import io.grapevine.job.data.JsonText;
 import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.AccessLevel;
@@ -140,7 +141,10 @@ final class JobResultController {
     ResponseHeaders.sandbox(response);
     response.setContentType(WITH_FILES);
     OutputStream out = response.getOutputStream();
-    out.write("{\"json\":".getBytes(UTF_8));
+    out.write(
+        "{\"mediaType\":%s,\"json\":"
+            .formatted(JsonText.quoted(content.mediaType()))
+            .getBytes(UTF_8));
     json.stream().transferTo(out);
     String separator = ",\"files\":[";
     for (var files = FileView.allOf(id, content.files(), store.files()).iterator();

@@ -2,6 +2,7 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.ChildList;
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.FailedPart;
 import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.PeerNames;
@@ -24,6 +25,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
 
 /** Renders jobs and batches for clients. */
@@ -46,9 +48,13 @@ final class JobViews {
     return JobView.of(
         job,
         ResultView.summary(job),
-        job.isRetrying() ? circumstances(job) : stored(job),
+        (job.isRetrying() ? circumstances(job) : stored(job)).inTree(partOf(job), null),
         null,
         names);
+  }
+
+  private JobTrees.@Nullable Part partOf(Job job) {
+    return job.spec().parent() == null ? null : store.trees().partOf(job.spec()).orElse(null);
   }
 
   /** Renders a job even if the store fails, so that the client still learns of its acceptance. */
@@ -73,7 +79,9 @@ final class JobViews {
         job.refusals(),
         null,
         retriedBy,
-        job.isParent() ? store.trees().counts(job.id()) : null);
+        job.isParent() ? store.trees().counts(job.id()) : null,
+        null,
+        null);
   }
 
   /** Like {@link #stored}, but asks the scheduler why the job waits if it is in the queue. */
@@ -84,7 +92,8 @@ final class JobViews {
     Optional<String> obstacle =
         mayHaveList && job.outcome() == null ? store.trees().obstacle(job.id()) : Optional.empty();
     if (obstacle.isPresent()) {
-      return new Circumstances(obstacle.get(), List.of(), null, null, stored(job).children());
+      return new Circumstances(
+          obstacle.get(), List.of(), null, null, stored(job).children(), null, null);
     }
     if (job.isParent() && job.outcome() == null) {
       // A parent without a running child waits for whatever its next child waits for.
@@ -102,7 +111,9 @@ final class JobViews {
           next.map(Circumstances::refusals).orElse(List.of()),
           null,
           null,
-          children);
+          children,
+          null,
+          null);
     }
     boolean mayWait = job.status() == JobStatus.QUEUED || job.status() == JobStatus.SOLICITING;
     return (mayWait ? service.waitReason(job.id()) : Optional.<WaitReason>empty())
@@ -128,7 +139,12 @@ final class JobViews {
                 .orElse(null)
             : null;
     CallbackStatus callback = store.callbackStatus(job).orElse(null);
-    return JobView.of(job, result, circumstances(job), callback, names);
+    return JobView.of(
+        job,
+        result,
+        circumstances(job).inTree(partOf(job), FailedPart.of(job, store).orElse(null)),
+        callback,
+        names);
   }
 
   /** The outcome that the requester of the job has broadcast. */

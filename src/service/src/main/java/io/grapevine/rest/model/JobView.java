@@ -1,7 +1,9 @@
 package io.grapevine.rest.model;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.grapevine.coordination.FailedPart;
 import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.AttemptEnd;
@@ -26,6 +28,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
@@ -54,6 +57,7 @@ public record JobView(
     @Nullable String retryOf,
     @Nullable String retriedBy,
     @Nullable String parent,
+    JobTrees.@Nullable Part part,
     @Nullable ChildrenView children,
     @Nullable ProgressView progress,
     List<AttemptView> attempts,
@@ -83,22 +87,39 @@ public record JobView(
       List<Refusal> refusals,
       @Nullable Instant nextAttemptAt,
       @Nullable JobId retriedBy,
-      JobTrees.@Nullable Counts children) {
+      JobTrees.@Nullable Counts children,
+      JobTrees.@Nullable Part part,
+      @Nullable FailedPart failedPart) {
     /** For a job that is no parent. */
     public Circumstances(
         @Nullable String waitsFor,
         List<Refusal> refusals,
         @Nullable Instant nextAttemptAt,
         @Nullable JobId retriedBy) {
-      this(waitsFor, refusals, nextAttemptAt, retriedBy, null);
+      this(waitsFor, refusals, nextAttemptAt, retriedBy, null, null, null);
+    }
+
+    /** Adds what the job's tree says about it. */
+    public Circumstances inTree(JobTrees.@Nullable Part own, @Nullable FailedPart failed) {
+      return new Circumstances(waitsFor, refusals, nextAttemptAt, retriedBy, children, own, failed);
     }
   }
 
   public record ChildrenView(
-      int total, int running, int succeeded, int failed, @Nullable String lastStep) {
+      int total,
+      int running,
+      int succeeded,
+      int failed,
+      @Nullable String lastStep,
+      Map<String, Map<String, Integer>> codeVersions) {
     static ChildrenView of(JobTrees.Counts it) {
       return new ChildrenView(
-          it.total(), it.running(), it.succeeded(), it.failed(), Views.text(it.lastStep()));
+          it.total(),
+          it.running(),
+          it.succeeded(),
+          it.failed(),
+          Views.text(it.lastStep()),
+          it.codeVersions());
     }
   }
 
@@ -140,6 +161,7 @@ public record JobView(
         Views.text(spec.options().retryOf()),
         Views.text(now.retriedBy()),
         Views.text(spec.parent()),
+        now.part(),
         now.children() == null ? null : ChildrenView.of(now.children()),
         now.children() != null && outcome == null
             ? ProgressView.of(now.children(), job)
@@ -147,7 +169,7 @@ public record JobView(
         job.attempts().stream().map(attempt -> AttemptView.of(attempt, names)).toList(),
         job.attempts().stream().flatMap(attempt -> BidView.of(attempt, names)).toList(),
         now.refusals().stream().map(refusal -> RefusalView.of(refusal, names)).toList(),
-        outcome == null ? null : FailureView.of(outcome.failure(), job, names),
+        outcome == null ? null : FailureView.of(outcome.failure(), job, now.failedPart(), names),
         result,
         callback,
         false);
@@ -171,6 +193,7 @@ public record JobView(
         null,
         null,
         false,
+        null,
         null,
         null,
         null,
@@ -211,6 +234,7 @@ public record JobView(
       @Nullable AttemptEnd end,
       String detail,
       @Nullable String stackTrace,
+      @Nullable String codeVersion,
       @Nullable ProgressView progress,
       @Nullable Contact contact,
       @Nullable Instant silentSince) {
@@ -228,6 +252,7 @@ public record JobView(
           attempt.end(),
           attempt.detail(),
           attempt.stackTrace(),
+          attempt.codeVersion(),
           ProgressView.of(attempt),
           attempt.end() == null && (attempt.startedAt() != null || lapse != null) ? contact : null,
           lapse == null || contact == Contact.RESULT_WAITING ? null : lapse.heardAt());
@@ -296,9 +321,14 @@ public record JobView(
   public record ProgressView(int percent, String message, Instant at) {
     static ProgressView of(JobTrees.Counts children, Job parent) {
       int ended = children.succeeded() + children.failed();
+      String message =
+          children.total() == 0
+              ? "Making its children"
+              : "%s of %s children have ended".formatted(ended, children.total());
+      // Joining their results is one more step, so an unfinished parent is never at 100.
       return new ProgressView(
-          100 * ended / Math.max(1, children.total()),
-          "%s of %s children have ended".formatted(ended, children.total()),
+          100 * ended / (children.total() + 1),
+          children.lastStep() == null ? message : "Waiting for its last step",
           parent.submittedAt());
     }
 
@@ -311,18 +341,40 @@ public record JobView(
     }
   }
 
-  public record FailureView(FailureCode code, String detail, boolean retryable) {
-    static @Nullable FailureView of(@Nullable Failure failure, Job job, PeerNames names) {
-      return failure == null
-          ? null
+  /**
+   * Why a job has no result.
+   *
+   * @param job the part whose failure has failed this tree; absent in lists, and for any other
+   *     failure
+   * @param stackTrace of that part
+   */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  public record FailureView(
+      FailureCode code,
+      String detail,
+      boolean retryable,
+      @Nullable UUID job,
+      @Nullable String stackTrace) {
+    static @Nullable FailureView of(
+        @Nullable Failure failure, Job job, @Nullable FailedPart part, PeerNames names) {
+      if (failure == null) {
+        return null;
+      }
+      String detail = Views.withNames(names, job, failure.detail());
+      return part == null
+          ? new FailureView(failure.code(), detail, failure.retryable(), null, null)
           : new FailureView(
-              failure.code(), Views.withNames(names, job, failure.detail()), failure.retryable());
+              failure.code(),
+              detail + "\n" + part.describe(names),
+              failure.retryable(),
+              part.job().id().value(),
+              part.stackTrace().orElse(null));
     }
 
     static @Nullable FailureView of(@Nullable Failure failure) {
       return failure == null
           ? null
-          : new FailureView(failure.code(), failure.detail(), failure.retryable());
+          : new FailureView(failure.code(), failure.detail(), failure.retryable(), null, null);
     }
   }
 }

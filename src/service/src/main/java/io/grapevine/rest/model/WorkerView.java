@@ -8,6 +8,7 @@ import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.job.selection.Load;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.work.RunningCode;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +22,8 @@ public record WorkerView(
     List<String> workTypes,
     Map<String, String> obstacles,
     List<Failing> failing,
+    @Nullable String codeVersion,
+    @Nullable String reloadFailure,
     Map<String, String> attributes,
     @Nullable Load load,
     Instant lastSeen,
@@ -59,6 +62,8 @@ public record WorkerView(
         said.workTypes().stream().map(WorkType::name).toList(),
         obstacles,
         failing,
+        said.attributes().find(RunningCode.VERSION).orElse(null),
+        said.attributes().find(RunningCode.RELOAD_FAILURE).orElse(null),
         said.attributes().values(),
         said.load(),
         known.lastSeen(),

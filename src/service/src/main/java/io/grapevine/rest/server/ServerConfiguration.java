@@ -1,6 +1,8 @@
 package io.grapevine.rest.server;
 
 import io.grapevine.coordination.machine.TemporaryFolders;
+import io.grapevine.job.TraceParent;
+import io.grapevine.observability.TraceRelay;
 import io.grapevine.rest.ClientConnection;
 import io.grapevine.rest.ClientMemory;
 import io.grapevine.rest.RestProperties;
@@ -13,6 +15,7 @@ import java.io.UncheckedIOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.catalina.connector.Connector;
 import org.apache.catalina.core.StandardHost;
 import org.apache.coyote.ProtocolHandler;
@@ -28,6 +31,8 @@ import org.springframework.core.Ordered;
 import org.springframework.core.env.Environment;
 import org.springframework.http.MediaType;
 import org.springframework.web.accept.HeaderContentNegotiationStrategy;
+import org.springframework.web.context.request.RequestContextHolder;
+import org.springframework.web.context.request.ServletRequestAttributes;
 import org.springframework.web.filter.ShallowEtagHeaderFilter;
 import org.springframework.web.servlet.config.annotation.ContentNegotiationConfigurer;
 import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
@@ -42,14 +47,24 @@ class ServerConfiguration {
    * frame.
    */
   private static final String POLICY =
-      "default-src 'self'; img-src 'self' data:; object-src 'none'; base-uri 'none'; form-action"
-          + " 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types"
-          + " 'none'";
+      "default-src 'self'; img-src 'self' data:; media-src 'self' blob:; object-src 'none';"
+          + " base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
+          + " require-trusted-types-for 'script'; trusted-types 'none'";
 
   /** Runs first, also on error dispatches, so that every generated link has the proxy's prefix. */
   @Bean
   FilterRegistrationBean<ForwardedPrefixFilter> forwardedPrefixFilter() {
     return inOrder(0, new ForwardedPrefixFilter());
+  }
+
+  @Bean
+  TraceRelay traceRelay() {
+    return new TraceRelay(
+        () ->
+            RequestContextHolder.getRequestAttributes() instanceof ServletRequestAttributes it
+                ? Optional.ofNullable(it.getRequest().getHeader("traceparent"))
+                    .flatMap(TraceParent::parse)
+                : Optional.empty());
   }
 
   @Bean

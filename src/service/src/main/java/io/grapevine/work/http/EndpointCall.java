@@ -197,6 +197,9 @@ final class EndpointCall {
     job.trace().ifPresent(trace -> request.setHeader("traceparent", trace.text()));
     if ("POST".equals(method)) {
       setBody(request);
+      if (job.isPiped()) {
+        request.setHeader("Grapevine-Piped", true);
+      }
     }
     return client.exchange(
         url,

@@ -73,6 +73,7 @@ class GetJobTest extends RestTest {
             "retryOf",
             "retriedBy",
             "parent",
+            "part",
             "children",
             "progress",
             "attempts",

@@ -53,11 +53,29 @@ class NetworkResourcesTest extends RestTest {
     assertThat(items).hasSize(2);
     assertThat(items.path(0).toString())
         .isEqualTo(
-            ("{\"peerId\":\"%s\",\"name\":\"gpu-box\",\"workTypes\":[\"echo\",\"http\"],\"obstacles\":{},\"failing\":[],\"attributes\":{\"cpus\":\"8\"},\"load\":{\"running\":1,"
+            ("{\"peerId\":\"%s\",\"name\":\"gpu-box\",\"workTypes\":[\"echo\",\"http\"],\"obstacles\":{},\"failing\":[],"
+                 + "\"codeVersion\":null,\"reloadFailure\":null,\"attributes\":{\"cpus\":\"8\"},\"load\":{\"running\":1,"
                  + "\"reserved\":0,\"slots\":4,\"cpu\":0.5,\"memory\":0.25},"
                  + "\"lastSeen\":\"2026-03-01T12:00:00Z\",\"version\":\"1.0\",\"capabilities\":[],\"self\":true,\"reach\":null}")
                 .formatted(Peers.numbered(1)));
     assertThat(items.path(1).path("load").isNull()).isTrue();
+  }
+
+  @Test
+  void workerShowsItsCodeVersionAndItsFailedReload() throws Exception {
+    Attributes attributes =
+        Attributes.of(Map.of("code-version", "v1", "reload-failure", "It raised SyntaxError."));
+    service.know(
+        new KnownPeer(
+            JobSamples.announcement(
+                Peers.numbered(2), "", new TreeSet<>(), null, "1.0", attributes),
+            JobStories.NOW,
+            false));
+
+    JsonNode worker = json(get("/api/v1/workers")).at("/items/0");
+
+    assertThat(worker.path("codeVersion").asString()).isEqualTo("v1");
+    assertThat(worker.path("reloadFailure").asString()).isEqualTo("It raised SyntaxError.");
   }
 
   @Test

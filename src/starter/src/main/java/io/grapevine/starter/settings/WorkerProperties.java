@@ -39,7 +39,8 @@ import org.springframework.util.unit.DataSize;
  * @param onlyWhenIdle whether this machine accepts jobs only while no other program uses more than
  *     a quarter of its processors
  * @param attributes what jobs can require of this worker, such as region=eu; name, cpus, memory-mb,
- *     gpus, gpu-model, os and arch are known by themselves
+ *     gpus, gpu-model, os and arch are known by themselves, and code-version names the version of
+ *     its code
  */
 @ConfigurationProperties("grapevine.worker")
 public record WorkerProperties(

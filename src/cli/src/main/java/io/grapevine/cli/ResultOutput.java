@@ -1,0 +1,141 @@
+package io.grapevine.cli;
+
+import static io.grapevine.cli.ListCommand.text;
+
+import io.grapevine.job.Content;
+import io.grapevine.job.FileEntry;
+import io.grapevine.job.JobId;
+import io.grapevine.job.data.Digest;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.security.DigestInputStream;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Option;
+import tools.jackson.databind.JsonNode;
+
+/** Writes the result of a job to stdout or into a folder, for {@code result} and {@code submit}. */
+final class ResultOutput {
+  private final Terminal terminal;
+  private final PeerClient peer;
+  private final Map<String, Integer> lastNumbers = new HashMap<>();
+
+  @Option(
+      names = "--save",
+      paramLabel = "DIR",
+      description =
+          "Save the result's files in this folder, and print their paths. A name that is taken gets"
+              + " a number.")
+  @Nullable Path folder;
+
+  ResultOutput(Terminal terminal, PeerClient peer) {
+    this.terminal = terminal;
+    this.peer = peer;
+  }
+
+  /** Writes the result, or explains on stderr why the job has none. Returns the exit code. */
+  int write(JobId id) throws IOException {
+    String path = "/jobs/" + id;
+    JsonNode job = peer.call("GET", path);
+    JsonNode result = job.path("result");
+    InspectCommand.differingVersions(job).forEach(terminal::note);
+    if (job.hasNonNull("failure")) {
+      explainFailure(job);
+      return ExitCode.SOFTWARE;
+    }
+    if (folder == null) {
+      print(path + "/result", result.path("size").asLong(0));
+      if (result.has("files")) {
+        terminal.note("To save the result's files: grapevine result %s --save DIR".formatted(id));
+      }
+    } else if (result.at("/files/0/place").asString("").isEmpty()) {
+      boolean isJson = text(result, "mediaType").startsWith(Content.JSON);
+      String name =
+          result
+              .at("/files/0/name")
+              .stringValueOpt()
+              .orElse(isJson ? "result.json" : FileEntry.NAMELESS);
+      save(path + "/result", name, result);
+    } else {
+      // The job itself lists only the first hundred files.
+      for (JsonNode file : peer.call("GET", path + "/result").path("files")) {
+        save(path + "/files/" + new Digest(text(file, "digest")), text(file, "name"), file);
+      }
+    }
+    return ExitCode.OK;
+  }
+
+  private void explainFailure(JsonNode job) {
+    JsonNode failure = job.path("failure");
+    JsonNode attempt = job.path("attempts").path(job.path("attempts").size() - 1);
+    String trace = text(failure.has("job") ? failure : attempt, "stackTrace").indent(0);
+    String error = text(job, "status") + ": " + text(failure, "detail");
+    terminal.err().println(Terminal.sanitizeLines(trace + error));
+    if (job.hasNonNull("part")) {
+      terminal.note("This is %s of job %s.".formatted(JobsCommand.part(job), text(job, "parent")));
+    }
+    if (failure.has("job")) {
+      terminal.note("To see the failed part: grapevine show " + text(failure, "job"));
+    } else if (attempt.hasNonNull("codeVersion")) {
+      terminal.note("The last attempt ran on %s.".formatted(InspectCommand.workerOf(attempt)));
+    }
+  }
+
+  private void print(String path, long size) throws IOException {
+    try (var bar = new ProgressBar(terminal, "Downloading");
+        InputStream result = peer.open(path)) {
+      if (terminal.isInteractive()) {
+        Terminal.copyText(result, terminal.out());
+        terminal.out().println();
+      } else {
+        bar.expect(size);
+        bar.track(result).transferTo(terminal.out());
+      }
+    }
+    if (terminal.out().checkError()) {
+      throw new IOException("The result could not be written to stdout.");
+    }
+  }
+
+  /** A file gets its name only when it is complete and has the right digest. */
+  private void save(String path, String name, JsonNode file) throws IOException {
+    Path given = Objects.requireNonNull(folder);
+    Path target = Files.createDirectories(terminal.folder().resolve(given));
+    Path partial = target.resolve(UUID.randomUUID() + ".part");
+    Path saved;
+    try (var bar = new ProgressBar(terminal, "Downloading");
+        var bytes = new DigestInputStream(peer.open(path), Digest.sha256())) {
+      bar.expect(file.path("size").asLong(0));
+      Files.copy(bar.track(bytes), partial);
+      if (!Digest.ofDigest(bytes.getMessageDigest().digest()).hex().equals(text(file, "digest"))) {
+        throw new IOException("The download of %s is damaged. Try again.".formatted(name));
+      }
+      saved = reserve(target, FileEntry.baseName(name));
+      Files.move(partial, saved, StandardCopyOption.ATOMIC_MOVE);
+    } finally {
+      Files.deleteIfExists(partial);
+    }
+    terminal.print(given.resolve(saved.getFileName()).toString());
+  }
+
+  /** Creates the first of a.png, a-2.png, a-3.png and so on that does not exist. */
+  private Path reserve(Path target, String name) throws IOException {
+    while (true) {
+      int number = lastNumbers.merge(name, 1, Integer::sum);
+      String numbered = number == 1 ? name : name.replaceFirst("(?s)^.[^.]*", "$0-" + number);
+      try {
+        return Files.createFile(target.resolve(numbered));
+      } catch (FileAlreadyExistsException _) {
+        // The next number may be free.
+      }
+    }
+  }
+}

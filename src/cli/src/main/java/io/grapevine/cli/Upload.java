@@ -1,0 +1,107 @@
+package io.grapevine.cli;
+
+import static java.net.http.HttpRequest.BodyPublishers.ofString;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grapevine.job.Content;
+import io.grapevine.job.FileEntry;
+import io.grapevine.job.data.Digest;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.net.URLConnection;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublisher;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.DigestInputStream;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.UnaryOperator;
+
+/** Builds the request for a payload. Files are streamed from the disk. */
+record Upload(Terminal terminal, PeerClient peer, ProgressBar bar) {
+  /** Up to this size, sending a file costs no more than asking whether the peer has it. */
+  private static final int MAX_ALWAYS_SENT = 64 << 10;
+
+  static UnaryOperator<HttpRequest.Builder> json(String text) {
+    return request -> request.header("Content-Type", Content.JSON).POST(ofString(text));
+  }
+
+  /** A JSON file is a JSON payload. Any other one travels as a file, and keeps its name. */
+  UnaryOperator<HttpRequest.Builder> file(Path file) throws IOException {
+    String name = file.toFile().getName();
+    BodyPublisher body = content(file);
+    return request -> {
+      if (!mediaType(name).equals(Content.JSON)) {
+        String encoded = HexFormat.of().withPrefix("%").formatHex(name.getBytes(UTF_8));
+        request.header("Content-Disposition", "attachment; filename*=UTF-8''" + encoded);
+      }
+      return request.header("Content-Type", mediaType(name)).POST(body);
+    };
+  }
+
+  /** A form (RFC 7578) of fields such as {@code width=640} and {@code video=@a.mkv}. */
+  UnaryOperator<HttpRequest.Builder> form(List<String> fields) throws IOException {
+    String boundary = UUID.randomUUID().toString();
+    List<BodyPublisher> pieces = new ArrayList<>();
+    for (String field : fields) {
+      String[] pair = field.split("=", 2);
+      String head =
+          "--%s\r\nContent-Disposition: form-data; name=\"%s\"".formatted(boundary, pair[0]);
+      BodyPublisher value = ofString(pair[1]);
+      if (pair[1].startsWith("@")) {
+        Path file = terminal.folder().resolve(pair[1].substring(1));
+        String name = FileEntry.baseName(file.toString());
+        Optional<Digest> known = digestIfKnown(file);
+        head += "; filename=\"%s\"\r\nContent-Type: %s".formatted(name, mediaType(name));
+        head += known.map(digest -> "\r\nGrapevine-Digest: " + digest).orElse("");
+        value = known.isPresent() ? BodyPublishers.noBody() : content(file);
+      }
+      pieces.addAll(List.of(ofString(head + "\r\n\r\n"), value, ofString("\r\n")));
+    }
+    pieces.add(ofString("--" + boundary + "--\r\n"));
+    BodyPublisher body = BodyPublishers.concat(pieces.toArray(BodyPublisher[]::new));
+    return it -> it.header("Content-Type", "multipart/form-data; boundary=" + boundary).POST(body);
+  }
+
+  private Optional<Digest> digestIfKnown(Path file) throws IOException {
+    if (Files.size(file) <= MAX_ALWAYS_SENT) {
+      return Optional.empty();
+    }
+    try (var reading = new ProgressBar(terminal, "Reading");
+        var bytes = new DigestInputStream(Files.newInputStream(file), Digest.sha256())) {
+      reading.expect(Files.size(file));
+      reading.track(bytes).transferTo(OutputStream.nullOutputStream());
+      Digest digest = Digest.ofDigest(bytes.getMessageDigest().digest());
+      var missing = peer.call("/files/missing", json("{\"digests\":[\"%s\"]}".formatted(digest)));
+      return missing.path("digests").isEmpty() ? Optional.of(digest) : Optional.empty();
+    }
+  }
+
+  private BodyPublisher content(Path file) throws IOException {
+    long size = Files.size(file);
+    bar.expect(size);
+    return size == 0
+        ? BodyPublishers.noBody()
+        : BodyPublishers.fromPublisher(BodyPublishers.ofInputStream(() -> open(file)), size);
+  }
+
+  private InputStream open(Path file) {
+    try {
+      return bar.track(Files.newInputStream(file));
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
+    }
+  }
+
+  private static String mediaType(String name) {
+    return Objects.requireNonNullElse(URLConnection.guessContentTypeFromName(name), Content.BINARY);
+  }
+}

@@ -1,0 +1,67 @@
+package io.grapevine.coordination;
+
+import io.grapevine.job.Job;
+import io.grapevine.job.JobStatus;
+import io.grapevine.libp2p.peer.PeerId;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * The job at the bottom of a tree whose failure has failed the tree. It is looked up when a client
+ * asks, because an outcome is gossiped, and so must not name files.
+ *
+ * @param name such as "child 4 (scene-3.txt) of child 2"
+ */
+public record FailedPart(Job job, String name) {
+  /**
+   * Empty unless the job has failed because of a child that is still stored. Waits for the store.
+   */
+  public static Optional<FailedPart> of(Job parent, JobReader store) {
+    if (!parent.isParent() || parent.status() != JobStatus.FAILED) {
+      return Optional.empty();
+    }
+    JobTrees.Counts children = store.trees().counts(parent.id());
+    return Optional.ofNullable(children.firstFailed())
+        .flatMap(store::find)
+        .map(
+            child -> {
+              String name =
+                  child.id().equals(children.lastStep())
+                      ? "the last step"
+                      : store
+                          .trees()
+                          .partOf(child.spec())
+                          .map(FailedPart::nameOf)
+                          .orElse("a child");
+              return of(child, store)
+                  .map(inner -> new FailedPart(inner.job(), inner.name() + " of " + name))
+                  .orElse(new FailedPart(child, name));
+            });
+  }
+
+  private static String nameOf(JobTrees.Part part) {
+    return "child "
+        + part.number()
+        + (part.files().isEmpty() ? "" : " (" + String.join(", ", part.files()) + ")");
+  }
+
+  /** A sentence that says which part it is, and where it ran. */
+  public String describe(PeerNames names) {
+    PeerId worker = job.worker();
+    return "The part that failed is %s, a job of the type %s%s."
+        .formatted(
+            name,
+            job.spec().type(),
+            worker == null
+                ? ""
+                : " on " + names.lookUp(worker).orElseGet(() -> names.label(worker)));
+  }
+
+  /** That of its latest attempt that has one. */
+  public Optional<String> stackTrace() {
+    return job.attempts().reversed().stream()
+        .map(Job.Attempt::stackTrace)
+        .filter(Objects::nonNull)
+        .findFirst();
+  }
+}
