@@ -147,7 +147,7 @@ def test_reload_option_follows_a_helper_shows_a_failure_and_adds_a_task(tmp_path
             helper.write_text("SIDE = (")
             worker.expect("The old code keeps running")
             failed = await_worker(lambda it: it.get("reloadFailure"))
-            assert "SyntaxError" in failed["reloadFailure"]
+            assert "SyntaxError in " in failed["reloadFailure"]
             assert failed["codeVersion"] == version_of_job("side", "left") == old
 
             helper.write_text("SIDE = 'right'")

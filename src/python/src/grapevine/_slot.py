@@ -132,6 +132,8 @@ def main() -> None:
         sys.stderr.write(trace_of(error))
         # All peers see this, so it leaves out the message, which may have a secret.
         name = f" for {error.name}" if isinstance(error, ImportError) and error.name else ""
+        if isinstance(error, SyntaxError) and error.filename:
+            name = f" in {os.path.basename(error.filename)}, line {error.lineno}"
         with contextlib.suppress(OSError):
             slot.send(Failure(f"It raised {type(error).__name__}{name}."))
     os._exit(1)  # Threads of the tasks must not keep the process alive.

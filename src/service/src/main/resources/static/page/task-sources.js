@@ -142,7 +142,9 @@ export function showRecentWork(element, period, signal) {
     targetOf: job => parents.get(job.parent)?.target || [job.labels.name ?? job.type, 'jobs/' + job.id],
   });
   const note = h('p', { class: 'hint' });
-  const allBars = () => [jobs, ...[...parents.values()].map(one => one.children)].flatMap(list => list.bars);
+  // A child that a retry has kept is in the lists of both parents.
+  const allBars = () => [...new Map([jobs, ...[...parents.values()].map(one => one.children)]
+    .flatMap(list => list.bars).map(bar => [bar.key, bar])).values()];
   const draw = paced(() => {
     const bars = inSlots(allBars());
     latestStart = startOfLatestActivity(bars);
