@@ -41,7 +41,7 @@ groups:
           description: The failure and the refusals of such a job say why. /api/v1/workers lists the workers that this peer knows.
       - alert: GrapevineJobsWithoutWorker
         # The empty pattern is the place for types whose pool scales from zero. The chart fills it in.
-        expr: max by (namespace, service, type) (grapevine_jobs_waiting{type!~""}) > 0 unless on (namespace, service, type) grapevine_workers > 0
+        expr: max by (namespace, service, type) (grapevine_jobs_waiting{type!~""} unless grapevine_queue_paused == 1) > 0 unless on (namespace, service, type) grapevine_workers > 0
         for: 3m
         labels: {severity: critical}
         annotations:
@@ -58,15 +58,33 @@ groups:
           summary: Webhooks fail, and none is delivered
           description: The requester's log names a job, its receiver and the error. Check the receiver, the network policy and grapevine.callbacks.allowed-networks.
       - alert: GrapevineJobsWait
-        # All requesters on one store report the same jobs, so each store must count only once.
-        expr: sum by (type) (max by (store, type) (grapevine_jobs_waiting)) > 0
-        for: 15m
+        expr: max by (namespace, service, type) (grapevine_jobs_waiting_oldest_seconds unless grapevine_queue_paused == 1) > 900
+        for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} {{ $labels.type }} jobs wait"
-          description: No worker does this type, its queue is paused or rate-limited, or jobs arrive faster than workers finish them. The waitsFor of a job says which. Add workers, or raise grapevine.jobs.max-active if workers are idle.
+          summary: "A {{ $labels.type }} job has waited for {{ $value | humanizeDuration }}"
+          description: No worker does this type, its queue is rate-limited, or jobs arrive faster than workers finish them. The waitsFor of a job says which. Add workers, or raise grapevine.jobs.max-active if workers are idle.
+      - alert: GrapevineAttemptsFail
+        # The short window notices a busy type soon. The long one spans the backoff of a quiet type.
+        expr: >-
+          sum by (namespace, service, type) (increase(grapevine_attempts_total{end=~"work_failed|dial_failed|timed_out|invalid_result|connection_lost|heartbeats_missed"}[10m]))
+          > 2 + sum by (namespace, service, type) (increase(grapevine_attempts_total{end="succeeded"}[10m]))
+          or sum by (namespace, service, type) (increase(grapevine_attempts_total{end=~"work_failed|dial_failed|timed_out|invalid_result|connection_lost|heartbeats_missed"}[1h]))
+          > 2 + sum by (namespace, service, type) (increase(grapevine_attempts_total{end="succeeded"}[1h]))
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "Most attempts of {{ $labels.type }} jobs fail"
+          description: The attempts of such a job have the error. Pause the queue while you fix the cause, so that its jobs keep their remaining attempts.
+      - alert: GrapevineMachineCannotWork
+        expr: max by (namespace, service, machine) (grapevine_machines{state=~"blocked|failing"}) > 0
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.machine }} cannot do some of its work"
+          description: It reports a fault, or keeps failing jobs that others do well. /api/v1/workers has the reason.
       - alert: GrapevineDeadJobs
-        expr: sum by (instance, type) (increase(grapevine_jobs_finished_total{kind!="share",outcome=~"failed|expired|refused"}[15m])) > 0
+        expr: sum by (instance, type) (increase(grapevine_jobs_finished_total{kind!="child",outcome=~"failed|expired|refused"}[15m])) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.type }} jobs of {{ $labels.instance }} have failed, expired or were refused"
@@ -77,13 +95,6 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} deletes dead jobs before their time"
           description: The store has too many, and a deleted job cannot be retried. Pause the queue that fails and fix the cause, or raise grapevine.storage.max-kept and max-kept-size.
-      - alert: GrapevineJobsDueForADay
-        expr: max by (store, type) (grapevine_jobs_waiting_oldest_seconds) > 86400
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.type }} jobs have been due for more than a day"
-          description: A job without a timeout waits for up to a year, and its waitsFor says why. Add workers, resume the queue, raise its rate limit, or cancel the jobs.
       - alert: GrapevineSchedulesStuck
         expr: max by (store) (grapevine_schedules_stuck) > 0
         for: 15m

@@ -111,8 +111,19 @@ spec:
         - name: GRAPEVINE_WORKER_WORKTYPES
           value: {{ join "," . | quote }}
         {{- end }}
+        {{- /* The requesters' meters sum the pods that have the same attribute "pool". */}}
+        {{- if and $group.pool (not (regexMatch `(?i)["._]pool"` (toJson (list $group.configuration $group.extraEnv)))) }}
+        - name: GRAPEVINE_WORKER_ATTRIBUTES_POOL
+          value: {{ $group.pool | quote }}
+        {{- end }}
         {{- /* Workers get neither the administrator's key nor the database. */}}
         {{- if eq $group.role "requester" }}
+        {{- $types := list }}
+        {{- range include "grapevine.pools" . | fromYamlArray }}{{ $types = concat $types (default (list) .workTypes) }}{{ end }}
+        {{- with $types }}
+        - name: GRAPEVINE_METEREDTYPES
+          value: {{ uniq . | join "," | quote }}
+        {{- end }}
         {{- if not $open }}
         - name: GRAPEVINE_ACCESS_KEYS_ADMIN_RIGHT
           value: admin

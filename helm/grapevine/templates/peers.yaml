@@ -114,10 +114,12 @@ spec:
         serverAddress: {{ .autoscaling.keda.prometheusUrl | quote }}
         threshold: {{ int .autoscaling.keda.jobsPerReplica | quote }}
         # All requesters on one store report the same waiting jobs, so each store counts only once.
+        # The jobs of a paused queue cannot start, so they need no worker.
         # Running jobs count too, or the pool would be scaled to zero under its last jobs.
         # Either sum may have no series: the first before the first job of a type, the second while the pool is empty.
         query: >-
-          (sum(max by (store, type) (grapevine_jobs_waiting{ {{- $release }},type=~{{ $types | quote }}})) or vector(0))
+          (sum(max by (store, type) (grapevine_jobs_waiting{ {{- $release }},type=~{{ $types | quote }}}
+          unless grapevine_queue_paused == 1)) or vector(0))
           + (sum(grapevine_worker_running{ {{- $release }},grapevine_pool={{ .pool | quote }}}) or vector(0))
 {{- else if $autoscaled }}
 {{- if not .autoscaling.minReplicas }}

@@ -107,18 +107,6 @@ tests:
       - {series: 'grapevine_callback_attempts_total{state="delivered"}', values: '0 0 1x20'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="GrapevineCallbacksFail",alertstate="firing"})', eval_time: 9m, exp_samples: []}
-  - name: GrapevineJobsWait fires when a backlog stays
-    interval: 1m
-    input_series:
-      - {series: 'grapevine_jobs_waiting{type="echo"}', values: '5x20'}
-    promql_expr_test:
-      - {expr: 'count(ALERTS{alertname="GrapevineJobsWait",alertstate="firing"})', eval_time: 16m, exp_samples: [{value: 1}]}
-  - name: GrapevineJobsWait is silent when a backlog was cleared in between
-    interval: 1m
-    input_series:
-      - {series: 'grapevine_jobs_waiting{type="echo"}', values: '5x8 0 5x9'}
-    promql_expr_test:
-      - {expr: 'count(ALERTS{alertname="GrapevineJobsWait",alertstate="firing"})', eval_time: 16m, exp_samples: []}
   - name: GrapevineDeadJobs fires when a job fails
     interval: 1m
     input_series:
@@ -167,15 +155,64 @@ tests:
       - {series: 'grapevine_jobs_dead_deleted_early_total', values: '5x20'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="GrapevineDeadJobsDeletedEarly",alertstate="firing"})', eval_time: 9m, exp_samples: []}
-  - name: GrapevineJobsDueForADay fires when the oldest job passes a day
+  - name: GrapevineJobsWait fires when the oldest job grows old
     interval: 1m
     input_series:
-      - {series: 'grapevine_jobs_waiting_oldest_seconds', values: '86400+60x20'}
+      - {series: 'grapevine_jobs_waiting_oldest_seconds{type="echo"}', values: '0+60x30'}
+      - {series: 'grapevine_queue_paused{type="echo"}', values: '0x30'}
     promql_expr_test:
-      - {expr: 'count(ALERTS{alertname="GrapevineJobsDueForADay",alertstate="firing"})', eval_time: 9m, exp_samples: [{value: 1}]}
-  - name: GrapevineJobsDueForADay is silent when a backlog is some hours old
+      - {expr: 'count(ALERTS{alertname="GrapevineJobsWait",alertstate="firing"})', eval_time: 22m, exp_samples: [{value: 1}]}
+  - name: GrapevineJobsWait is silent when a queue is busy and healthy
     interval: 1m
     input_series:
-      - {series: 'grapevine_jobs_waiting_oldest_seconds', values: '36000+60x20'}
+      - {series: 'grapevine_jobs_waiting_oldest_seconds{type="echo"}', values: '2x30'}
+      - {series: 'grapevine_jobs_waiting{type="echo"}', values: '3x30'}
     promql_expr_test:
-      - {expr: 'count(ALERTS{alertname="GrapevineJobsDueForADay",alertstate="firing"})', eval_time: 9m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="GrapevineJobsWait",alertstate="firing"})', eval_time: 22m, exp_samples: []}
+  - name: GrapevineJobsWait is silent when the queue is paused
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_jobs_waiting_oldest_seconds{type="echo"}', values: '0+60x30'}
+      - {series: 'grapevine_queue_paused{type="echo"}', values: '1x30'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineJobsWait",alertstate="firing"})', eval_time: 22m, exp_samples: []}
+  - name: GrapevineJobsWithoutWorker is silent when the queue is paused
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_jobs_waiting{type="echo"}', values: '3x30'}
+      - {series: 'grapevine_queue_paused{type="echo"}', values: '1x30'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineJobsWithoutWorker",alertstate="firing"})', eval_time: 22m, exp_samples: []}
+  - name: GrapevineAttemptsFail fires while the failed jobs wait for their retry
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_attempts_total{type="echo",end="work_failed"}', values: '0 10x60'}
+      - {series: 'grapevine_attempts_total{type="echo",end="succeeded"}', values: '0x60'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineAttemptsFail",alertstate="firing"})', eval_time: 50m, exp_samples: [{value: 1}]}
+  - name: GrapevineAttemptsFail fires soon after a busy type breaks
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_attempts_total{type="echo",end="work_failed"}', values: '0x60 0+100x20'}
+      - {series: 'grapevine_attempts_total{type="echo",end="succeeded"}', values: '0+100x60 6000x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineAttemptsFail",alertstate="firing"})', eval_time: 72m, exp_samples: [{value: 1}]}
+  - name: GrapevineAttemptsFail is silent when most attempts succeed
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_attempts_total{type="echo",end="work_failed"}', values: '0+5x60'}
+      - {series: 'grapevine_attempts_total{type="echo",end="succeeded"}', values: '0+100x60'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineAttemptsFail",alertstate="firing"})', eval_time: 50m, exp_samples: []}
+  - name: GrapevineMachineCannotWork fires when a machine keeps failing
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_machines{machine="a",state="failing"}', values: '1x9'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineMachineCannotWork",alertstate="firing"})', eval_time: 5m, exp_samples: [{value: 1}]}
+  - name: GrapevineMachineCannotWork is silent when its owner has paused it
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_machines{machine="a",state="paused"}', values: '1x9'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineMachineCannotWork",alertstate="firing"})', eval_time: 5m, exp_samples: []}

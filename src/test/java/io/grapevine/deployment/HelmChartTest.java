@@ -341,12 +341,14 @@ class HelmChartTest {
     assertThat(scaled.at("/scaleTargetRef/name").asString())
         .isEqualTo("demo-grapevine-worker-default");
     assertThat(scaled.path("minReplicaCount").asInt()).isZero();
+    assertThat(one(objects, "StatefulSet").toString()).contains("METEREDTYPES", "echo,pdf.v2");
+    assertThat(pool(objects, "default").toString()).contains("GRAPEVINE_WORKER_ATTRIBUTES_POOL");
     assertThat(scaled.at("/triggers/0/metadata/threshold").stringValue()).isEqualTo("10");
     assertThat(scaled.at("/triggers/0/metadata/query").asString())
         .isEqualTo(
             """
-            (sum(max by (store, type) (grapevine_jobs_waiting{%1$s,type=~"echo|pdf[.]v2"})) \
-            or vector(0)) \
+            (sum(max by (store, type) (grapevine_jobs_waiting{%1$s,type=~"echo|pdf[.]v2"} \
+            unless grapevine_queue_paused == 1)) or vector(0)) \
             + (sum(grapevine_worker_running{%1$s,grapevine_pool="default"}) or vector(0))\
             """
                 .formatted("namespace=\"shop\",service=\"demo-grapevine-peers\""));

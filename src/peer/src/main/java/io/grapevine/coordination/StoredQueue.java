@@ -8,7 +8,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Port: what clients, quotas and meters read of the queue in the store. The counts are those of all
@@ -81,9 +80,6 @@ public interface StoredQueue {
 
   /** The jobs that wait for a worker, by their type. */
   Map<WorkType, Due> due();
-
-  /** The types whose queues are paused. */
-  Set<WorkType> paused();
 
   /** The number of a client's idempotency keys, as it was up to a minute ago. */
   long keys(String client);

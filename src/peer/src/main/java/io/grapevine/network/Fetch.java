@@ -246,6 +246,7 @@ final class Fetch {
       require(count >= 0, "the stream ends within a file");
       receiver.alive();
       writer.write(buffer, 0, count);
+      context.observer().fileBytesMoved(count, false);
     }
   }
 }

@@ -133,6 +133,7 @@ final class FileServer {
           var _ = find(ticket.number, ticket.peer);
           byte[] piece = blob.pieceAt(position);
           out.write(piece);
+          context.observer().fileBytesMoved(piece.length, true);
           position += piece.length;
         }
       }

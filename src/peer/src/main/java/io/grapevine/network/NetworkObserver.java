@@ -17,6 +17,9 @@ public interface NetworkObserver extends HostObserver, PubSubObserver {
   /** So many messages left in one frame of a work stream, with so many receipts in one envelope. */
   default void workFrameSent(int messages, int receipts) {}
 
+  /** A piece of a blob was sent to another peer, or has come from one. */
+  default void fileBytesMoved(int bytes, boolean outbound) {}
+
   /** Outcomes were read from the ledger of another peer, known ones included. */
   default void outcomesFetched(int outcomes) {}
 

@@ -5,7 +5,6 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /** A base for doubles of {@link StoredQueue}, with the answers of an empty store. */
 public interface StubStoredQueue extends StoredQueue {
@@ -32,11 +31,6 @@ public interface StubStoredQueue extends StoredQueue {
   @Override
   default Map<WorkType, Due> due() {
     return Map.of();
-  }
-
-  @Override
-  default Set<WorkType> paused() {
-    return Set.of();
   }
 
   @Override

@@ -21,13 +21,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.springframework.boot.convert.DurationStyle;
 
 /**
  * Every meter of Grapevine. The constant gives the name: {@code JOBS_ACTIVE} is {@code
  * grapevine.jobs.active}, and {@code grapevine_jobs_active} in Prometheus. Tags have low
- * cardinality: they never contain a job id, and the number of work types is capped.
+ * cardinality: they never contain a job id, and the numbers of work types and machines are capped.
  *
  * <p>Counters are {@linkplain #declare declared} at 0. Prometheus computes a rate from two samples,
  * so a series that is born with its first event hides that event from {@code rate()} and from
@@ -53,6 +53,8 @@ public enum GrapevineMeter {
       "How long the oldest of the stored jobs that wait for a worker has been due",
       "type",
       "store"),
+  JOBS_RUNNING(GAUGE, "Jobs that are at a worker, or wait for their children", "type", "store"),
+  JOBS_DEAD(GAUGE, "Failed, expired or refused jobs that have not been retried", "type", "store"),
   JOBS_SCHEDULED(GAUGE, "Jobs in the store that are not due yet; the same at all its requesters"),
   JOBS_DEAD_DELETED_EARLY(
       COUNTER,
@@ -79,10 +81,11 @@ public enum GrapevineMeter {
   JOB_PHASE(
       TIMER,
       "Parts of a job: award (until the first choice), start (until the chosen worker had the job,"
-          + " each attempt), result (until it delivered)",
+          + " each attempt), result (until that attempt ended)",
+      "type",
       "phase"),
   BIDS(COUNTER, "Bids that this peer sent as a worker, or received as a requester", "direction"),
-  ATTEMPTS(COUNTER, "Attempts that ended", "end"),
+  ATTEMPTS(COUNTER, "Attempts that ended", "type", "end"),
   FAILOVERS(COUNTER, "Fail-overs, by the end of the attempt before", "after"),
   REFUSALS(COUNTER, "Refusals of jobs that found no worker", "reason"),
   OUTCOMES_HEARD(COUNTER, "Outcomes received from all requesters", "outcome"),
@@ -92,6 +95,19 @@ public enum GrapevineMeter {
   OUTCOMES_READ(COUNTER, "Outcomes read from the ledgers of other peers, known ones included"),
   OUTCOMES_DROPPED(COUNTER, "Outcomes that came faster than the ledger could be written"),
   WORKERS(GAUGE, "Known workers that offer the type. Only requesters have this meter", "type"),
+  MACHINES(
+      GAUGE,
+      "Workers that are ready, paused by their owner, blocked by a fault, or failing a type that"
+          + " others do well",
+      "machine",
+      "state"),
+  MACHINE_SLOTS(GAUGE, "Attempts that a machine or pool can run at once", "machine"),
+  MACHINE_RUNNING(GAUGE, "Attempts that ran there at its latest announcement", "machine"),
+  MACHINE_ATTEMPTS(COUNTER, "Attempts that succeeded or failed there", "machine", "outcome"),
+  MACHINE_VERSIONS(
+      GAUGE, "Workers with a version of Grapevine and of their code", "machine", "version", "code"),
+  FILES_STORED("bytes", GAUGE, "Files in the store, each counted once for each client", "store"),
+  FILES_MOVED("bytes", COUNTER, "Files and large values that went between peers", "direction"),
   PEERS_KNOWN(GAUGE, "Peers in the directory"),
   DISCOVERY_DIALS(COUNTER, "Dials of peers that discovery has found: reached or failed", "end"),
   WATCHES(GAUGE, "Jobs that clients watch"),
@@ -139,10 +155,10 @@ public enum GrapevineMeter {
   GOSSIP_MESH_SIZE(GAUGE, "Peers in the meshes of all topics of the kind, together", "topic");
 
   private static final Duration[] BUCKETS =
-      LongStream.of(
-              1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000, 30_000, 60_000,
-              300_000)
-          .mapToObj(Duration::ofMillis)
+      Arrays.stream(
+              "1ms 2ms 5ms 10ms 20ms 50ms 100ms 200ms 500ms 1s 2s 5s 10s 30s 1m 2m 5m 10m 20m 1h 3h 8h 1d"
+                  .split(" "))
+          .map(DurationStyle.SIMPLE::parse)
           .toArray(Duration[]::new);
 
   private final Meter.Type type;
@@ -238,8 +254,8 @@ public enum GrapevineMeter {
   }
 
   /** Registers a gauge that calls the supplier at each scrape. */
-  public void gauge(MeterRegistry registry, Supplier<Number> value, String... tagValues) {
-    Gauge.builder(meterName(), value)
+  public Gauge gauge(MeterRegistry registry, Supplier<Number> value, String... tagValues) {
+    return Gauge.builder(meterName(), value)
         .description(description)
         .baseUnit(unit.isEmpty() ? null : unit)
         .tags(tags(tagValues))

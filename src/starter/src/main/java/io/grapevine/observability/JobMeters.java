@@ -1,6 +1,5 @@
 package io.grapevine.observability;
 
-import static io.grapevine.limits.Comparables.max;
 import static io.grapevine.observability.GrapevineMeter.ATTEMPTS;
 import static io.grapevine.observability.GrapevineMeter.BIDS;
 import static io.grapevine.observability.GrapevineMeter.EVENTS_DROPPED;
@@ -24,8 +23,7 @@ import static io.grapevine.observability.GrapevineMeter.WORKER_SKIPS;
 import static io.grapevine.observability.GrapevineMeter.tag;
 import static io.grapevine.observability.GrapevineMeter.tagsOf;
 
-import io.grapevine.coordination.KnownPeer;
-import io.grapevine.coordination.StoredQueue;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.job.AttemptEnd;
@@ -35,7 +33,6 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.message.Announcement;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
@@ -45,13 +42,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,12 +58,17 @@ public final class JobMeters implements CoordinationListener {
    * How many unknown work types get their own tag value. The cap bounds cardinality, because
    * clients can name any type and each adds a time series for every outcome.
    */
-  static final int MAX_OTHER_TYPES = 30;
+  static final int MAX_OTHER_TYPES = 100;
+
+  /** The same for the types that a worker offers, or that an administrator has named. */
+  static final int MAX_KNOWN_TYPES = 500;
+
+  static final int MAX_MACHINES = 500;
 
   /** Most jobs that are remembered by one listener; the oldest is forgotten first. */
   static final int MAX_JOBS = 100_000;
 
-  private static final String OTHER_TYPE = "other";
+  private static final String OTHER = "other";
 
   private static final List<String> OUTCOMES =
       Arrays.stream(JobStatus.values())
@@ -76,31 +76,17 @@ public final class JobMeters implements CoordinationListener {
           .map(GrapevineMeter::tag)
           .toList();
 
-  private final MeterRegistry registry;
+  final MeterRegistry registry;
+  final String store;
   private final PeerId self;
-  private final Set<WorkType> tagged;
-  private final int maxTagged;
-
-  private final String store;
-
-  /** What waits for a worker, by the tags of the types. */
-  private volatile Map<String, Waiting> waiting = Map.of();
-
-  private volatile List<String> pausedTags = List.of();
+  private final int configuredTypes;
+  private final Map<JobId, MeteredJob> jobs = new BoundedMap<>(MAX_JOBS);
   private volatile int stuckSchedules;
 
-  /** Guarded by this; null unless this peer is a requester. */
-  private @Nullable Supplier<List<KnownPeer>> peers;
-
-  private final Map<JobId, MeteredJob> jobs = new BoundedMap<>(MAX_JOBS);
-
-  private record Waiting(long stored, Duration oldest) {
-    static final Waiting NONE = new Waiting(0, Duration.ZERO);
-
-    Waiting plus(Waiting other) {
-      return new Waiting(stored + other.stored, max(oldest, other.oldest));
-    }
-  }
+  // Guarded by this.
+  private final Set<String> types = new HashSet<>(Set.of(OTHER));
+  private final Set<String> machines = new HashSet<>();
+  private final Map<PeerId, String> machineOfPeer = new BoundedMap<>(PeerNames.MAX_SIZE);
 
   /**
    * @param store identifies the store, and is the same at all its requesters
@@ -111,41 +97,14 @@ public final class JobMeters implements CoordinationListener {
     this.registry = registry;
     this.self = self;
     this.store = store;
-    this.tagged = new HashSet<>(known);
-    this.maxTagged = known.size() + MAX_OTHER_TYPES;
-    known.forEach(type -> declareJobs(type.name()));
-    declareJobs(OTHER_TYPE);
+    known.forEach(type -> types.add(type.name()));
+    this.configuredTypes = types.size();
+    types.forEach(this::declareJobs);
     declareCounters();
   }
 
-  /** Adds the number of workers of each type, by which alerts also recognise a requester. */
-  public synchronized void countWorkersAmong(Supplier<List<KnownPeer>> known) {
-    peers = known;
-    tagged.forEach(type -> declareWorkers(type.name()));
-    declareWorkers(OTHER_TYPE);
-  }
-
-  private void declareWorkers(String tag) {
-    Supplier<List<KnownPeer>> known = peers;
-    if (known != null) {
-      GrapevineMeter.WORKERS.gauge(
-          registry, () -> known.get().stream().filter(peer -> offers(peer, tag)).count(), tag);
-    }
-  }
-
-  private synchronized boolean offers(KnownPeer peer, String tag) {
-    return peer.announcement().workTypes().stream()
-        .anyMatch(type -> tag.equals(tagged.contains(type) ? type.name() : OTHER_TYPE));
-  }
-
   private void declareJobs(String type) {
-    declareWorkers(type);
-    Supplier<Waiting> now = () -> waiting.getOrDefault(type, Waiting.NONE);
-    GrapevineMeter.JOBS_WAITING.gauge(registry, () -> now.get().stored(), type, store);
-    GrapevineMeter.JOBS_WAITING_OLDEST_SECONDS.gauge(
-        registry, () -> now.get().oldest().toSeconds(), type, store);
-    GrapevineMeter.QUEUE_PAUSED.gauge(
-        registry, () -> pausedTags.contains(type) ? 1 : 0, type, store);
+    ATTEMPTS.declare(registry, List.of(type), tagsOf(AttemptEnd.values()));
     JOBS_SUBMITTED.declare(
         registry, List.of(type), tagsOf(JobKind.SINGLE, JobKind.BATCH, JobKind.CHILD));
     JOBS_FINISHED.declare(registry, List.of(type), tagsOf(JobKind.values()), OUTCOMES);
@@ -156,7 +115,6 @@ public final class JobMeters implements CoordinationListener {
     REQUESTS_REFUSED.declare(
         registry, List.of("queue_full", "over_quota", "storage_unavailable", "not_accepting"));
     BIDS.declare(registry, List.of("sent", "received"));
-    ATTEMPTS.declare(registry, tagsOf(AttemptEnd.values()));
     FAILOVERS.declare(
         registry,
         Arrays.stream(AttemptEnd.values())
@@ -201,8 +159,7 @@ public final class JobMeters implements CoordinationListener {
   @Override
   public void jobResumed(List<JobEvent> history) {
     JobEvent first = history.getFirst();
-    Instant dueAt = JobEvent.firstDueAt(history).orElse(first.at());
-    jobs.put(first.job(), new MeteredJob(dueAt, JobKind.of(first), true));
+    jobs.put(first.job(), new MeteredJob(history, true));
     if (first instanceof JobEvent.Submitted submitted) {
       PeerId owner = submitted.requester();
       for (JobEvent event : history) {
@@ -219,30 +176,8 @@ public final class JobMeters implements CoordinationListener {
   }
 
   @Override
-  public void waitingCounted(Map<WorkType, StoredQueue.Due> stored, Instant now) {
-    Map<String, Waiting> byTag = new HashMap<>();
-    stored.forEach(
-        (type, due) ->
-            byTag.merge(
-                typeTag(type),
-                new Waiting(due.jobs(), max(Duration.ZERO, Duration.between(due.since(), now))),
-                Waiting::plus));
-    waiting = byTag;
-  }
-
-  @Override
-  public void pausesSeen(Set<WorkType> paused) {
-    pausedTags = paused.stream().map(this::typeTag).toList();
-  }
-
-  @Override
   public void jobClaimed(List<JobEvent> history) {
-    JobEvent first = history.getFirst();
-    boolean hadAward = history.stream().anyMatch(JobEvent.Awarded.class::isInstance);
-    jobs.put(
-        first.job(),
-        new MeteredJob(
-            JobEvent.firstDueAt(history).orElse(first.at()), JobKind.of(first), hadAward));
+    jobs.put(history.getFirst().job(), new MeteredJob(history, false));
   }
 
   @Override
@@ -260,7 +195,7 @@ public final class JobMeters implements CoordinationListener {
       case JobEvent.Awarded award -> job.ifPresent(known -> known.awarded(award));
       case JobEvent.AttemptStarted start -> job.ifPresent(known -> known.started(start));
       case JobEvent.AttemptEnded ended -> {
-        ATTEMPTS.increment(registry, tag(ended.end()));
+        ATTEMPTS.increment(registry, job.map(it -> it.type).orElse(OTHER), tag(ended.end()));
         job.ifPresent(known -> known.ended(ended));
       }
       case JobEvent.Concluded concluded -> concluded(concluded);
@@ -274,9 +209,8 @@ public final class JobMeters implements CoordinationListener {
   }
 
   private void submitted(JobEvent.Submitted event) {
-    JobKind kind = JobKind.of(event);
-    JOBS_SUBMITTED.increment(registry, typeTag(event.spec().type()), tag(kind));
-    jobs.put(event.job(), new MeteredJob(event.at(), kind, false));
+    jobEnqueued(event);
+    jobClaimed(List.of(event));
   }
 
   private void concluded(JobEvent.Concluded event) {
@@ -292,20 +226,44 @@ public final class JobMeters implements CoordinationListener {
     }
   }
 
+  String typeTag(WorkType type) {
+    return typeTag(type, MAX_OTHER_TYPES);
+  }
+
   /** The tag of a work type. The counters of a type that is new here begin at 0. */
-  private synchronized String typeTag(WorkType type) {
-    if (tagged.size() < maxTagged && tagged.add(type)) {
+  private synchronized String typeTag(WorkType type, int limit) {
+    if (types.size() < configuredTypes + limit && types.add(type.name())) {
       declareJobs(type.name());
     }
-    return tagged.contains(type) ? type.name() : OTHER_TYPE;
+    return types.contains(type.name()) ? type.name() : OTHER;
+  }
+
+  String knownTypeTag(WorkType type) {
+    return typeTag(type, MAX_KNOWN_TYPES);
+  }
+
+  synchronized List<String> typeTags() {
+    return List.copyOf(types);
   }
 
   /**
-   * Declares the meters for a new peer's work types, so that they exist at 0 before the first job.
+   * The tag for the name of a machine or pool, under which the peer's attempts count from now on.
    */
-  @Override
-  public void peerJoined(Announcement announcement) {
-    announcement.workTypes().forEach(this::typeTag);
+  synchronized String machineTag(PeerId peer, String name) {
+    String tag = machines.size() < MAX_MACHINES || machines.contains(name) ? name : OTHER;
+    if (machines.add(tag)) {
+      GrapevineMeter.MACHINE_ATTEMPTS.declare(
+          registry, List.of(tag), List.of("succeeded", "failed"));
+    }
+    machineOfPeer.put(peer, tag);
+    return tag;
+  }
+
+  private synchronized void countAttempt(@Nullable PeerId worker, String outcome) {
+    String machine = machineOfPeer.get(worker);
+    if (machine != null) {
+      GrapevineMeter.MACHINE_ATTEMPTS.increment(registry, machine, outcome);
+    }
   }
 
   @Override
@@ -361,32 +319,40 @@ public final class JobMeters implements CoordinationListener {
     INVARIANTS_BROKEN.increment(registry);
   }
 
-  private void phase(String name, Instant start, Instant end) {
-    JOB_PHASE.record(registry, Duration.between(start, end), name);
-  }
-
   /** The phases of one job so far. For the loop thread. */
   private final class MeteredJob {
     private final Instant submittedAt;
     private final JobKind kind;
+    private final String type;
     private final boolean resumed;
+    private @Nullable PeerId worker;
     private @Nullable Instant awardedAt;
     private @Nullable Instant startedAt;
     private @Nullable AttemptEnd lastEnd;
 
-    MeteredJob(Instant submittedAt, JobKind kind, boolean resumed) {
-      this.submittedAt = submittedAt;
-      this.kind = kind;
+    MeteredJob(List<JobEvent> history, boolean resumed) {
+      JobEvent first = history.getFirst();
+      this.submittedAt = JobEvent.firstDueAt(history).orElse(first.at());
+      this.kind = JobKind.of(first);
+      this.type = first instanceof JobEvent.Submitted it ? typeTag(it.spec().type()) : OTHER;
       this.resumed = resumed;
+      for (JobEvent event : history) {
+        worker = event instanceof JobEvent.Awarded award ? award.worker() : worker;
+      }
+    }
+
+    private void phase(String name, Instant start, Instant end) {
+      JOB_PHASE.record(registry, Duration.between(start, end), type, name);
     }
 
     private void awarded(JobEvent.Awarded award) {
-      if (awardedAt == null && !resumed) {
+      if (worker == null && !resumed) {
         phase("award", submittedAt, award.at());
       }
       if (lastEnd != null) {
         FAILOVERS.increment(registry, tag(lastEnd));
       }
+      worker = award.worker();
       awardedAt = award.at();
       startedAt = null;
     }
@@ -400,7 +366,12 @@ public final class JobMeters implements CoordinationListener {
 
     private void ended(JobEvent.AttemptEnded end) {
       lastEnd = end.end();
-      if (end.end().hasResult() && startedAt != null) {
+      switch (end.end()) {
+        case SUCCEEDED -> countAttempt(worker, "succeeded");
+        case DECLINED, HANDED_BACK, NOT_BEGUN, CANCELLED, EXPIRED -> {}
+        default -> countAttempt(worker, "failed");
+      }
+      if (startedAt != null && end.end() != AttemptEnd.NOT_BEGUN) {
         phase("result", startedAt, end.at());
       }
     }

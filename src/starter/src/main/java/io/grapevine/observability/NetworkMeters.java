@@ -56,6 +56,7 @@ public final class NetworkMeters implements NetworkObserver {
     GOSSIP.declare(
         registry, List.of("offers", "outcomes", "peers", "other"), tagsOf(GossipCounter.values()));
     OUTCOMES_READ.declare(registry);
+    GrapevineMeter.FILES_MOVED.declare(registry, List.of(INBOUND, OUTBOUND));
     DISCOVERY_DIALS.declare(registry, List.of("reached", "failed"));
     ANSWERS_DROPPED.declare(registry);
   }
@@ -129,6 +130,11 @@ public final class NetworkMeters implements NetworkObserver {
   @Override
   public void streamMalformed(String protocol) {
     STREAMS_MALFORMED.increment(registry, protocol);
+  }
+
+  @Override
+  public void fileBytesMoved(int bytes, boolean outbound) {
+    GrapevineMeter.FILES_MOVED.add(registry, bytes, outbound ? OUTBOUND : INBOUND);
   }
 
   @Override

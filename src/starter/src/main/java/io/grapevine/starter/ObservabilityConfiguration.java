@@ -12,14 +12,18 @@ import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.coordination.monitoring.JobTracing;
+import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.network.NetworkObserver;
+import io.grapevine.network.membership.Membership;
+import io.grapevine.observability.GrapevineMeter;
 import io.grapevine.observability.HostGauges;
 import io.grapevine.observability.JobLog;
 import io.grapevine.observability.JobMeters;
 import io.grapevine.observability.JobTraces;
 import io.grapevine.observability.NetworkMeters;
 import io.grapevine.observability.PeerGauges;
+import io.grapevine.observability.RequesterGauges;
 import io.grapevine.observability.Spans;
 import io.grapevine.observability.TraceRelay;
 import io.grapevine.starter.settings.PeerProperties;
@@ -33,12 +37,15 @@ import io.micrometer.tracing.Tracer;
 import io.micrometer.tracing.propagation.Propagator;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
 
 /** Meters, traces and log lines of the peer of this process. */
 @Configuration(proxyBeanMethods = false)
@@ -89,23 +96,37 @@ class ObservabilityConfiguration {
         ObjectProvider<MeterRegistry> registries,
         HandlerCatalog catalog,
         KeyPair identity,
-        Persistence persistence) {
+        Persistence persistence,
+        PeerProperties own) {
+      Set<WorkType> known = new HashSet<>(own.meteredTypes());
+      known.addAll(catalog.concurrency().keySet());
       // An empty composite registry discards all measurements.
       MeterRegistry registry = registries.getIfUnique(CompositeMeterRegistry::new);
       return new Meters(
           new NetworkMeters(registry),
-          new JobMeters(
-              registry,
-              identity.peerId(),
-              persistence.network().storeId(),
-              catalog.concurrency().keySet()));
+          new JobMeters(registry, identity.peerId(), persistence.network().storeId(), known));
+    }
+
+    @Bean(initMethod = "start")
+    @Lazy(false)
+    @Nullable PeriodicTask grapevineRequesterGauges(
+        Peer peer,
+        Meters meters,
+        PeerProperties own,
+        Membership members,
+        ObjectProvider<MeterRegistry> registries) {
+      if (registries.getIfUnique() == null
+          || !own.roles().contains(Role.REQUESTER)
+          || !(meters.jobs() instanceof JobMeters jobs)) {
+        return null;
+      }
+      var gauges =
+          new RequesterGauges(jobs, peer.coordination(), peer.backend().queues()::all, members);
+      return new PeriodicTask("grapevine-gauges", Duration.ofSeconds(10), gauges);
     }
 
     @Bean
-    PeerGauges grapevinePeerGauges(Peer peer, Meters meters, PeerProperties own) {
-      if (own.roles().contains(Role.REQUESTER) && meters.jobs() instanceof JobMeters jobs) {
-        jobs.countWorkersAmong(peer.coordination()::workers);
-      }
+    PeerGauges grapevinePeerGauges(Peer peer) {
       return new PeerGauges(peer.coordination()::snapshot);
     }
 
@@ -128,6 +149,8 @@ class ObservabilityConfiguration {
         STORE_WRITES.counts(registry, writer, it -> it.stats().writes());
         STORE_WRITES_FAILED.counts(registry, writer, it -> it.stats().failed());
         STORE_WRITES_WAITING.gauge(registry, () -> writer.stats().queued());
+        GrapevineMeter.FILES_STORED.gauge(
+            registry, peer.backend()::fileBytes, persistence.network().storeId());
         JOBS_DEAD_DELETED_EARLY.counts(
             registry, peer.coordination().store().queue(), StoredQueue::deadJobsDeletedEarly);
       };

@@ -47,6 +47,9 @@ class GrapevineMeterTest {
             "priority",
             "state",
             "owner",
+            "machine",
+            "version",
+            "code",
             "store");
   }
 
@@ -55,10 +58,11 @@ class GrapevineMeterTest {
     MeterRegistry registry = new SimpleMeterRegistry();
     var _ = new JobMeters(registry, Peers.SELF, "store", Set.of(new WorkType("echo")));
     var _ = new NetworkMeters(registry);
-    // The tags of tokens are the names of models and machines. The others read a running total, and
+    // The tags of one are the names of machines. The others read a running total, and
     // exist as soon as they are bound to it.
     Set<GrapevineMeter> elsewhere =
         EnumSet.of(
+            GrapevineMeter.MACHINE_ATTEMPTS,
             GrapevineMeter.CALLBACK_ATTEMPTS,
             GrapevineMeter.STORE_WRITES,
             GrapevineMeter.JOBS_DEAD_DELETED_EARLY,
@@ -81,17 +85,6 @@ class GrapevineMeterTest {
                 .tags("type", "echo", "kind", "single")
                 .counters())
         .hasSize(5);
-  }
-
-  @Test
-  void pauseGaugeFollowsTheQueueOfItsType() {
-    SimpleMeterRegistry registry = new SimpleMeterRegistry();
-    JobMeters meters = new JobMeters(registry, Peers.SELF, "store", Set.of());
-    meters.pausesSeen(Set.of(new WorkType("mail")));
-    var gauge = registry.get("grapevine.queue.paused").tag("type", "mail").gauge();
-    assertThat(gauge.value()).isOne();
-    meters.pausesSeen(Set.of(new WorkType("echo")));
-    assertThat(gauge.value()).isZero();
   }
 
   @Test
@@ -126,7 +119,7 @@ class GrapevineMeterTest {
             "grapevine_jobs_finished_total{kind=\"single\",outcome=\"succeeded\",type=\"echo\"}"
                 + " 1.0",
             "grapevine_failovers_total{after=\"connection_lost\"} 1.0",
-            "grapevine_job_phase_seconds_bucket{phase=\"award\",le=\"0.001\"}",
+            "grapevine_job_phase_seconds_bucket{phase=\"award\",type=\"echo\",le=\"0.001\"}",
             "grapevine_job_duration_seconds_count{kind=\"single\",outcome=\"succeeded\",type=\"echo\"}"
                 + " 1",
             "grapevine_jobs_active 1.0",

@@ -2,7 +2,6 @@ package io.grapevine.observability;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.monitoring.CoordinationListener.Dropped;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
@@ -14,7 +13,6 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.FakeCoordinationService.Peers;
@@ -27,7 +25,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -163,11 +160,12 @@ class JobMetersTest {
   }
 
   @Test
-  void phaseTimersHaveBuckets() {
+  void phaseTimersHaveBucketsUpToADay() {
     new Story("echo").awarded(1, 7);
 
     var timer = registry.get("grapevine.job.phase").tag("phase", "award").timer();
-    assertThat(timer.takeSnapshot().histogramCounts()).hasSize(16);
+    assertThat(timer.takeSnapshot().histogramCounts())
+        .anyMatch(it -> it.bucket(TimeUnit.DAYS) == 1);
   }
 
   private double phase(String name) {
@@ -232,21 +230,17 @@ class JobMetersTest {
   }
 
   @Test
-  void workersAreCountedByTypeOnlyOnARequester() {
-    var said =
-        JobSamples.announcement(
-            Peers.numbered(1),
-            "",
-            new TreeSet<>(Set.of(new WorkType("mail"))),
-            null,
-            "1",
-            Attributes.NONE);
-    assertThat(registry.find("grapevine.workers").gauges()).isEmpty();
+  void attemptsAreCountedByTypeAndByMachine() {
+    var _ = meters.machineTag(Peers.numbered(1), "attic");
+    var _ = meters.machineTag(Peers.numbered(2), "cellar");
+    Story story = new Story("mail");
+    story.awarded(1, 10);
+    story.ended(1, AttemptEnd.WORK_FAILED, 20);
+    story.awarded(2, 30);
+    story.ended(2, AttemptEnd.DECLINED, 40);
 
-    meters.countWorkersAmong(() -> List.of(new KnownPeer(said, Instant.EPOCH, false)));
-    meters.peerJoined(said);
-
-    assertThat(registry.get("grapevine.workers").tag("type", "mail").gauge().value()).isEqualTo(1);
-    assertThat(registry.get("grapevine.workers").tag("type", "echo").gauge().value()).isZero();
+    assertThat(count("grapevine.attempts", "type", "mail")).isEqualTo(2);
+    assertThat(count("grapevine.machine.attempts", "outcome", "failed")).isEqualTo(1);
+    assertThat(count("grapevine.machine.attempts", "machine", "cellar")).isZero();
   }
 }

@@ -1,17 +1,12 @@
 package io.grapevine.coordination.monitoring;
 
-import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.worker.WorkerReport;
-import java.time.Instant;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 
 /**
  * Receives the events of a peer, for meters and logs. Called on the loop thread, except {@link
@@ -39,17 +34,6 @@ public interface CoordinationListener {
 
   /** This requester gives a job back to the store, because it has no slot for it. */
   default void jobReturned(JobId job) {}
-
-  /**
-   * Reports once a second what waits for a worker.
-   *
-   * @param stored the due jobs of all requesters on this store
-   * @param now by the clock of the store
-   */
-  default void waitingCounted(Map<WorkType, StoredQueue.Due> stored, Instant now) {}
-
-  /** Reports the types whose queues are paused, whenever the waiting jobs are counted. */
-  default void pausesSeen(Set<WorkType> paused) {}
 
   /** A new entry in the history of a job of this requester. */
   default void jobEvent(JobEvent event) {}

@@ -49,7 +49,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -378,12 +377,9 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     return activity.minutes();
   }
 
-  /** Counts the due jobs that wait for a worker, and notifies the listeners. Loop thread only. */
+  /** Counts the due jobs that wait for a worker. */
   private int queueDepth() {
-    Map<WorkType, StoredQueue.Due> stored = store().queue().due();
-    listeners.notifyEach(each -> each.waitingCounted(stored, now()));
-    listeners.notifyEach(each -> each.pausesSeen(store().queue().paused()));
-    return (int) stored.values().stream().mapToLong(StoredQueue.Due::jobs).sum();
+    return (int) store().queue().due().values().stream().mapToLong(StoredQueue.Due::jobs).sum();
   }
 
   @Override

@@ -55,6 +55,8 @@ final class FileRetention implements AutoCloseable {
   private final InstantSource clock;
   private final PeriodicTask task = new PeriodicTask("store-files", MIN_INTERVAL, this::apply);
 
+  private volatile long storedBytes;
+
   /** The bytes of one client's files in one state. */
   private record Account(String client, boolean isHeld, boolean isDead, long bytes) {}
 
@@ -82,12 +84,17 @@ final class FileRetention implements AutoCloseable {
     List<Account> accounts =
         hasFiles ? files.scan("accounts", FileRetention::account, youngSince()) : List.of();
     long took = System.nanoTime() - begin;
+    storedBytes = accounts.stream().mapToLong(Account::bytes).sum();
     files.counted(bytesByClient(accounts, Account::isHeld));
     applyLimit(bytesByClient(accounts, it -> !it.isHeld() && !it.isDead()), false);
     applyLimit(bytesByClient(accounts, it -> !it.isHeld() && it.isDead()), true);
     StoreFailures.run(() -> database.blobs().deleteUnused(() -> !task.isClosed()));
     return Duration.ofNanos(
         Math.clamp(INTERVAL_FACTOR * took, MIN_INTERVAL.toNanos(), MAX_INTERVAL.toNanos()));
+  }
+
+  long storedBytes() {
+    return storedBytes;
   }
 
   private long youngSince() {

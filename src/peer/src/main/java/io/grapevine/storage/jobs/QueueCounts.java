@@ -20,7 +20,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -53,7 +52,6 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
 
   private volatile Duration countTook = Duration.ZERO;
   private volatile Map<String, Long> keys = Map.of();
-  private volatile Set<WorkType> paused = Set.of();
   private final LongAdder deletedEarly = new LongAdder();
 
   // Guarded by this.
@@ -234,15 +232,6 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
   @Override
   public long keys(String client) {
     return keys.getOrDefault(client, 0L);
-  }
-
-  void setPaused(Set<WorkType> types) {
-    paused = types;
-  }
-
-  @Override
-  public Set<WorkType> paused() {
-    return paused;
   }
 
   void deletedEarly(long deadJobs) {

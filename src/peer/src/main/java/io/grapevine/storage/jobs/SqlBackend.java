@@ -121,6 +121,11 @@ public final class SqlBackend implements AutoCloseable {
     return queues;
   }
 
+  /** The bytes of all clients' files at the latest count. Never waits. */
+  public long fileBytes() {
+    return fileRetention.storedBytes();
+  }
+
   /** The callbacks of the jobs that have ended. */
   public CallbackStore callbacks() {
     return callbacks;

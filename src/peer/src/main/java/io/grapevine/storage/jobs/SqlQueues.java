@@ -51,6 +51,7 @@ final class SqlQueues implements Queues {
   private final Runnable changed;
 
   private volatile Map<WorkType, Rules> latest = Map.of();
+  private volatile Set<WorkType> loggedAsPaused = Set.of();
 
   /**
    * The rules of one queue at one moment.
@@ -95,11 +96,11 @@ final class SqlQueues implements Queues {
       if (isPaused) {
         paused.add(rules.type());
       }
-      if (isPaused != counts.paused().contains(rules.type())) {
+      if (isPaused != loggedAsPaused.contains(rules.type())) {
         LOG.info("The queue of {} is {}", rules.type(), isPaused ? "paused" : "resumed");
       }
     }
-    counts.setPaused(paused);
+    loggedAsPaused = paused;
     return all;
   }
 

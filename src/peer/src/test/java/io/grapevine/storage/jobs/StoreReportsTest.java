@@ -57,9 +57,9 @@ class StoreReportsTest {
         SqlJobStore store = open(database)) {
       store.own(new RecordingOwner());
       storageOf(store).queues().setPaused(type, true);
-      await().until(() -> store.queue().paused().contains(type));
+      await().until(() -> log.getAll().contains("report is paused"));
       storageOf(store).queues().setPaused(type, false);
-      await().until(() -> store.queue().paused().isEmpty());
+      await().until(() -> log.getAll().contains("report is resumed"));
     }
     assertThat(log).containsOnlyOnce("report is paused").containsOnlyOnce("report is resumed");
   }

@@ -1,5 +1,6 @@
 package io.grapevine.starter.settings;
 
+import io.grapevine.job.WorkType;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -15,6 +16,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param roles what this peer does: requester (accepts jobs over HTTP), worker, or both. Each
  *     instance of an application is a requester, and requester alone switches its handlers off
  * @param workTypeJars jar files, or folders of jar files, with work types in Java
+ * @param meteredTypes work types that always have their own series in the meters, even while no
+ *     worker offers them
  * @param enabled false switches the starter off, so that an application has none of its beans
  * @param test whether an application that embeds the peer gets a private one in memory, whatever
  *     its settings for storage, identity and network say
@@ -33,6 +36,7 @@ public record PeerProperties(
         @Nullable String name,
     @DefaultValue({"requester", "worker"}) Set<Role> roles,
     @DefaultValue List<Path> workTypeJars,
+    @DefaultValue Set<WorkType> meteredTypes,
     @DefaultValue("true") boolean enabled,
     @DefaultValue("false") boolean test,
     @Nullable String mapper,
