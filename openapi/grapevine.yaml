@@ -3,18 +3,17 @@
 openapi: "3.1.0"
 info:
   title: Grapevine
-  description: >-
-    Grapevine coordinates work between peers by gossip. Submit a job to any requester: it gossips an offer, the peers that
-    can do the work bid, the best bidder gets the job, another one takes over when it fails, and the outcome is
-    broadcast to everyone.
+  description: |-
+    Grapevine is a job queue. You submit a job to a peer, which finds a worker and keeps the result. To try it, open **Submit a job** and press **Execute**. If your peer needs a key, first paste it into **Authorize**.
 
+    | You have | Post it to | You get |
+    |---|---|---|
+    | A JSON value | `/api/v1/jobs` | One job |
+    | A file or a form | `/api/v1/queues/{type}/jobs` | One job |
+    | Up to 1 000 unrelated jobs | `/api/v1/jobs/bulk` | A job for each, stored all or none |
+    | Up to 100 000 inputs of one type | `/api/v1/batches` | One batch, with a stream of results |
 
-    Times are RFC 3339, durations ISO 8601 (in requests also 30s, 5m, 2h), peer ids base58. Every error is a problem as
-    RFC 9457 defines it, of a type that is listed at /problems.
-
-
-    Answers are open: a later release may add members to their objects and values to their enums, which are therefore
-    listed as x-extensible-enum. A client must accept both.
+    Times are RFC 3339, and durations are ISO 8601 (in requests also 30s, 5m, 2h). Every error is an RFC 9457 problem, of a type that is listed at /problems. A client must accept new members in answers, and new values wherever they are listed as x-extensible-enum.
   version: "1"
 servers:
   - url: /
@@ -40,55 +39,9 @@ tags:
   - name: problems
     description: The types of problems.
 
+# Swagger UI shows the operations of a tag in this order, so the most common ones come first.
 paths:
   /api/v1/jobs:
-    get:
-      operationId: listJobs
-      tags: [jobs]
-      summary: List the jobs in this peer's store
-      description: >-
-        The newest first, and only those that the client may use. All filters must match. Requesters that share a
-        PostgreSQL database have the same list.
-      security: [{key: [read]}]
-      parameters:
-        - $ref: "#/components/parameters/LabelFilter"
-        - $ref: "#/components/parameters/StatusFilter"
-        - $ref: "#/components/parameters/TypeFilter"
-        - $ref: "#/components/parameters/WorkerFilter"
-        - name: parent
-          in: query
-          description: "Only the children of this job or batch, with its last step. Default: jobs without a parent, unless a worker is named."
-          schema: {type: string, format: uuid}
-        - $ref: "#/components/parameters/SubmittedAfter"
-        - $ref: "#/components/parameters/SubmittedBefore"
-        - $ref: "#/components/parameters/SubmitterFilter"
-        - $ref: "#/components/parameters/ConcurrencyKeyFilter"
-        - $ref: "#/components/parameters/RetriedFilter"
-        - $ref: "#/components/parameters/RetryingFilter"
-        - $ref: "#/components/parameters/ErrorFilter"
-        - $ref: "#/components/parameters/AfterFilter"
-        - name: search
-          in: query
-          description: >-
-            Words that a job must all have, in any case: in its id, type, status, labels, required values, worker,
-            failure or the errors of its attempts, or in the first 2 KiB of a payload that this client may read.
-            With it, limit counts the jobs that are searched, so a page may be empty and still have a nextCursor.
-          schema: {type: string}
-        - $ref: "#/components/parameters/PageLimit"
-        - $ref: "#/components/parameters/PageCursor"
-      responses:
-        "200":
-          description: OK
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/JobPage"}
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthenticated"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "404": {$ref: "#/components/responses/NotFound"}
-        "406": {$ref: "#/components/responses/NotAcceptable"}
-        "500": {$ref: "#/components/responses/InternalError"}
-        "503": {$ref: "#/components/responses/Unavailable"}
     post:
       operationId: submitJob
       tags: [jobs]
@@ -155,6 +108,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Job"}
+              examples: {accepted: {$ref: "#/components/examples/AcceptedJob"}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -208,6 +162,256 @@ paths:
                     Retry-After:
                       description: The shortest pause before the next attempt; at most a day is granted.
                       schema: {type: string}
+    get:
+      operationId: listJobs
+      tags: [jobs]
+      summary: List the jobs in this peer's store
+      description: >-
+        The newest first, and only those that the client may use. All filters must match. Requesters that share a
+        PostgreSQL database have the same list.
+      security: [{key: [read]}]
+      parameters:
+        - $ref: "#/components/parameters/LabelFilter"
+        - $ref: "#/components/parameters/StatusFilter"
+        - $ref: "#/components/parameters/TypeFilter"
+        - $ref: "#/components/parameters/WorkerFilter"
+        - name: parent
+          in: query
+          description: "Only the children of this job or batch, with its last step. Default: jobs without a parent, unless a worker is named."
+          schema: {type: string, format: uuid}
+        - $ref: "#/components/parameters/SubmittedAfter"
+        - $ref: "#/components/parameters/SubmittedBefore"
+        - $ref: "#/components/parameters/SubmitterFilter"
+        - $ref: "#/components/parameters/ConcurrencyKeyFilter"
+        - $ref: "#/components/parameters/RetriedFilter"
+        - $ref: "#/components/parameters/RetryingFilter"
+        - $ref: "#/components/parameters/ErrorFilter"
+        - $ref: "#/components/parameters/AfterFilter"
+        - name: search
+          in: query
+          description: >-
+            Words that a job must all have, in any case: in its id, type, status, labels, required values, worker,
+            failure or the errors of its attempts, or in the first 2 KiB of a payload that this client may read.
+            With it, limit counts the jobs that are searched, so a page may be empty and still have a nextCursor.
+          schema: {type: string}
+        - $ref: "#/components/parameters/PageLimit"
+        - $ref: "#/components/parameters/PageCursor"
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/JobPage"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/jobs/{id}:
+    get:
+      operationId: getJob
+      tags: [jobs]
+      summary: Show the status of a job
+      description: >-
+        Any peer answers. A job is for its submitter, its readers and the administrators of its peer. For other clients,
+        or if its requester cannot be reached, the answer has only what the broadcast outcome says, and outcomeOnly is
+        true.
+      security: [{key: [read]}]
+      parameters:
+        - $ref: "#/components/parameters/Id"
+        - $ref: "#/components/parameters/PreferWait"
+      responses:
+        "200":
+          description: OK
+          headers:
+            Preference-Applied:
+              description: "With Prefer: wait, the longest wait; absent if the peer has not granted one."
+              schema: {type: string}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Job"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/JobNotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+    delete:
+      operationId: deleteJob
+      tags: [jobs]
+      summary: Delete a finished job
+      description: >-
+        Removes the job with its payload, result, log and descendants. Its idempotency key keeps its effect, and its public outcome stays
+        in the ledger. The answer is 409 for an unfinished job, a child, and a job whose result a successor still
+        needs. A reader of the job may not delete it.
+      security: [{key: [submit]}]
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "204":
+          description: The job is deleted.
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/JobNotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "409": {$ref: "#/components/responses/WrongState"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/jobs/{id}/result:
+    get:
+      operationId: getJobResult
+      tags: [jobs]
+      summary: Fetch the result
+      description: The bytes as the worker delivered them, with its media type. JSON with files is shown with a link for each file.
+      security: [{key: [read]}]
+      parameters:
+        - $ref: "#/components/parameters/Id"
+        - $ref: "#/components/parameters/PreferWait"
+      responses:
+        "200":
+          description: The result.
+          headers:
+            Preference-Applied:
+              description: "With Prefer: wait, the longest wait; absent if the peer has not granted one."
+              schema: {type: string}
+            ETag:
+              description: SHA-256 of the bytes; absent for JSON with files.
+              schema: {type: string}
+            Content-Disposition:
+              description: Has the name of a value that is one file.
+              schema: {type: string}
+          content:
+            "*/*":
+              schema: {type: string, format: binary}
+              example: '{"greeting":"hello","count":3}'
+            application/json:
+              schema: {}
+              example: {greeting: hello, count: 3}
+            application/vnd.grapevine.files+json:
+              schema: {$ref: "#/components/schemas/ValueWithFiles"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/JobNotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "409": {$ref: "#/components/responses/NoResult"}
+        "410": {$ref: "#/components/responses/FileGone"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/queues/{type}/jobs:
+    post:
+      operationId: submitRawJob
+      tags: [jobs]
+      summary: Submit a job with a raw payload, a file or a form
+      description: >-
+        To try it, choose a file in the request body, below the optional parameters.
+
+
+        The body is the payload, such as a PDF, and may be empty. It keeps its media type.
+        Only application/x-ndjson is relabelled, as application/jsonl. A body that is declared as JSON must be valid, and
+        a work type with a schema, requirements or secrets in its payload takes only JSON.
+
+
+        With a file name in the header Content-Disposition, the payload is one file of that name, whatever its media type.
+        Otherwise multipart/form-data becomes JSON with up to 100 000 files. A plain form, as curl sends it, becomes an
+        object of its texts and files, in which a repeated name is an array. A flat form begins with the part $, which
+        has the JSON with null in the place of each file. Each further part is a file, and is named after its place, such
+        as pages/0, with each step percent-encoded.
+
+
+        An empty part with a SHA-256 in its header Grapevine-Digest stands for a file that this client has uploaded, or
+        that one of its jobs has.
+      security: [{key: [submit]}]
+      parameters:
+        - name: type
+          in: path
+          required: true
+          description: Work type.
+          schema: {$ref: "#/components/schemas/WorkTypeName"}
+          example: echo
+        - name: delivery
+          in: query
+          description: As in JobSubmission.
+          schema: {type: string, enum: [AT_LEAST_ONCE, AT_MOST_ONCE]}
+        - name: policy
+          in: query
+          description: As in JobSubmission.
+          schema: {type: string, enum: [SOONEST, FAIR]}
+        - name: timeout
+          in: query
+          description: As in JobSubmission.
+          schema: {$ref: "#/components/schemas/TimeLimit"}
+        - name: uniqueKey
+          in: query
+          description: As in JobSubmission.
+          schema: {type: string, pattern: '^[^\x00]{1,255}$'}
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/Prefer"
+        - $ref: "#/components/parameters/BatchLabel"
+        - $ref: "#/components/parameters/BatchMaxAttempts"
+        - $ref: "#/components/parameters/BatchAttemptTimeout"
+        - $ref: "#/components/parameters/BatchPriority"
+        - $ref: "#/components/parameters/BatchRequirements"
+        - $ref: "#/components/parameters/BatchWorker"
+        - $ref: "#/components/parameters/BatchPreferredWorker"
+        - $ref: "#/components/parameters/BatchReader"
+        - $ref: "#/components/parameters/BatchCallback"
+        - $ref: "#/components/parameters/BatchRunAt"
+        - $ref: "#/components/parameters/BatchDelay"
+        - $ref: "#/components/parameters/BatchBackoff"
+        - $ref: "#/components/parameters/BatchConcurrencyKey"
+        - $ref: "#/components/parameters/BatchConcurrencyLimit"
+        - $ref: "#/components/parameters/BatchAfter"
+        - $ref: "#/components/parameters/BatchAfterAny"
+      requestBody:
+        description: A form keeps the name of the file. For a work type that takes plain bytes, send application/octet-stream or any other media type.
+        # Generated Java clients send the first media type, but label every file as JSON if this list has JSON or a wildcard.
+        content:
+          multipart/form-data:
+            schema: {type: object, minProperties: 1, properties: {file: {type: string, format: binary}}}
+          application/octet-stream:
+            schema: {type: string, format: binary}
+      responses:
+        "200":
+          description: "It ended within the time of Prefer: wait."
+          headers:
+            Preference-Applied:
+              description: The longest wait.
+              schema: {type: string}
+            Location:
+              description: Its address.
+              schema: {type: string}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Job"}
+        "202":
+          description: It is accepted and stored.
+          headers:
+            Location:
+              description: Its address.
+              schema: {type: string}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Job"}
+              examples: {accepted: {$ref: "#/components/examples/AcceptedJob"}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "409": {$ref: "#/components/responses/IdempotencyConflict"}
+        "413": {$ref: "#/components/responses/ContentTooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "422": {$ref: "#/components/responses/UnknownFile"}
+        "429": {$ref: "#/components/responses/QuotaExceeded"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
 
   /api/v1/jobs/bulk:
     post:
@@ -272,64 +476,12 @@ paths:
           content:
             text/event-stream:
               schema: {type: string}
+              example: "id: ef356478-49\nevent: reload\ndata: {}\n\n"
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "406": {$ref: "#/components/responses/NotAcceptable"}
-        "500": {$ref: "#/components/responses/InternalError"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-
-  /api/v1/jobs/{id}:
-    get:
-      operationId: getJob
-      tags: [jobs]
-      summary: Show a job
-      description: >-
-        Any peer answers. A job is for its submitter, its readers and the administrators of its peer. For other clients,
-        or if its requester cannot be reached, the answer has only what the broadcast outcome says, and outcomeOnly is
-        true.
-      security: [{key: [read]}]
-      parameters:
-        - $ref: "#/components/parameters/Id"
-        - $ref: "#/components/parameters/PreferWait"
-      responses:
-        "200":
-          description: OK
-          headers:
-            Preference-Applied:
-              description: "With Prefer: wait, the longest wait; absent if the peer has not granted one."
-              schema: {type: string}
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Job"}
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthenticated"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "404": {$ref: "#/components/responses/JobNotFound"}
-        "406": {$ref: "#/components/responses/NotAcceptable"}
-        "500": {$ref: "#/components/responses/InternalError"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-    delete:
-      operationId: deleteJob
-      tags: [jobs]
-      summary: Delete a finished job
-      description: >-
-        Removes the job with its payload, result, log and descendants. Its idempotency key keeps its effect, and its public outcome stays
-        in the ledger. The answer is 409 for an unfinished job, a child, and a job whose result a successor still
-        needs. A reader of the job may not delete it.
-      security: [{key: [submit]}]
-      parameters:
-        - $ref: "#/components/parameters/Id"
-      responses:
-        "204":
-          description: The job is deleted.
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthenticated"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "404": {$ref: "#/components/responses/JobNotFound"}
-        "406": {$ref: "#/components/responses/NotAcceptable"}
-        "409": {$ref: "#/components/responses/WrongState"}
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
@@ -351,6 +503,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Job"}
+              examples: {accepted: {$ref: "#/components/examples/AcceptedJob"}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -378,6 +531,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Job"}
+              examples: {cancelled: {$ref: "#/components/examples/CancelledJob"}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -423,6 +577,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Job"}
+              examples: {retried: {$ref: "#/components/examples/RetriedJob"}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -476,6 +631,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/JobChanges"}
+              examples: {retried: {$ref: "#/components/examples/RetriedJobs"}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -607,6 +763,31 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
 
   /api/v1/queues/{type}:
+    get:
+      operationId: getQueue
+      tags: [queues]
+      summary: Read a queue
+      description: Every work type has a queue, so a type that has never been used has an empty one.
+      security: [{key: [read]}]
+      parameters:
+        - name: type
+          in: path
+          required: true
+          description: The work type.
+          example: echo
+          schema: {$ref: "#/components/schemas/WorkTypeName"}
+      responses:
+        "200":
+          description: The queue, as in the list.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Queue"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
     put:
       operationId: changeQueue
       tags: [queues]
@@ -644,109 +825,6 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
-  /api/v1/queues/{type}/jobs:
-    post:
-      operationId: submitRawJob
-      tags: [jobs]
-      summary: Submit a job with a raw payload, a file or a form
-      description: >-
-        The body is the payload, such as a PDF, and may be empty. It keeps its media type.
-        Only application/x-ndjson is relabelled, as application/jsonl. A body that is declared as JSON must be valid, and
-        a work type with a schema, requirements or secrets in its payload takes only JSON.
-
-
-        With a file name in the header Content-Disposition, the payload is one file of that name, whatever its media type.
-        Otherwise multipart/form-data becomes JSON with up to 100 000 files. A plain form, as curl sends it, becomes an
-        object of its texts and files, in which a repeated name is an array. A flat form begins with the part $, which
-        has the JSON with null in the place of each file. Each further part is a file, and is named after its place, such
-        as pages/0, with each step percent-encoded.
-
-
-        An empty part with a SHA-256 in its header Grapevine-Digest stands for a file that this client has uploaded, or
-        that one of its jobs has.
-      security: [{key: [submit]}]
-      parameters:
-        - name: type
-          in: path
-          required: true
-          description: Work type.
-          schema: {$ref: "#/components/schemas/WorkTypeName"}
-          example: echo
-        - name: delivery
-          in: query
-          description: As in JobSubmission.
-          schema: {type: string, enum: [AT_LEAST_ONCE, AT_MOST_ONCE]}
-        - name: policy
-          in: query
-          description: As in JobSubmission.
-          schema: {type: string, enum: [SOONEST, FAIR]}
-        - name: timeout
-          in: query
-          description: As in JobSubmission.
-          schema: {$ref: "#/components/schemas/TimeLimit"}
-        - name: uniqueKey
-          in: query
-          description: As in JobSubmission.
-          schema: {type: string, pattern: '^[^\x00]{1,255}$'}
-        - $ref: "#/components/parameters/IdempotencyKey"
-        - $ref: "#/components/parameters/Prefer"
-        - $ref: "#/components/parameters/BatchLabel"
-        - $ref: "#/components/parameters/BatchMaxAttempts"
-        - $ref: "#/components/parameters/BatchAttemptTimeout"
-        - $ref: "#/components/parameters/BatchPriority"
-        - $ref: "#/components/parameters/BatchRequirements"
-        - $ref: "#/components/parameters/BatchWorker"
-        - $ref: "#/components/parameters/BatchPreferredWorker"
-        - $ref: "#/components/parameters/BatchReader"
-        - $ref: "#/components/parameters/BatchCallback"
-        - $ref: "#/components/parameters/BatchRunAt"
-        - $ref: "#/components/parameters/BatchDelay"
-        - $ref: "#/components/parameters/BatchBackoff"
-        - $ref: "#/components/parameters/BatchConcurrencyKey"
-        - $ref: "#/components/parameters/BatchConcurrencyLimit"
-        - $ref: "#/components/parameters/BatchAfter"
-        - $ref: "#/components/parameters/BatchAfterAny"
-      requestBody:
-        content:
-          "*/*":
-            schema: {type: string, format: binary}
-          application/json:
-            schema: {}
-            examples: {echo: {value: {greeting: hello}}}
-      responses:
-        "200":
-          description: "It ended within the time of Prefer: wait."
-          headers:
-            Preference-Applied:
-              description: The longest wait.
-              schema: {type: string}
-            Location:
-              description: Its address.
-              schema: {type: string}
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Job"}
-        "202":
-          description: It is accepted and stored.
-          headers:
-            Location:
-              description: Its address.
-              schema: {type: string}
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Job"}
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthenticated"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "406": {$ref: "#/components/responses/NotAcceptable"}
-        "409": {$ref: "#/components/responses/IdempotencyConflict"}
-        "413": {$ref: "#/components/responses/ContentTooLarge"}
-        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
-        "422": {$ref: "#/components/responses/UnknownFile"}
-        "429": {$ref: "#/components/responses/QuotaExceeded"}
-        "500": {$ref: "#/components/responses/InternalError"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-
   /api/v1/jobs/{id}/events:
     get:
       operationId: getJobEvents
@@ -770,6 +848,8 @@ paths:
               schema: {$ref: "#/components/schemas/EventPage"}
             text/event-stream:
               schema: {type: string}
+              example:
+                "id: 1\nevent: SUBMITTED\ndata: {\"sequence\":1,\"kind\":\"SUBMITTED\",\"at\":\"2027-01-01T03:43:17.599Z\",\"requester\":\"12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k\",\"requesterName\":\"server\"}\n\n"
         "204":
           description: The client that resumes a stream has every entry already.
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -805,6 +885,7 @@ paths:
           content:
             text/plain:
               schema: {type: string}
+              example: "Reading page 1\nReading page 2\n"
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -838,8 +919,10 @@ paths:
           content:
             "*/*":
               schema: {type: string, format: binary}
+              example: '{"greeting":"hello","count":3}'
             application/json:
               schema: {}
+              example: {greeting: hello, count: 3}
             application/vnd.grapevine.files+json:
               schema: {$ref: "#/components/schemas/ValueWithFiles"}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -847,46 +930,6 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/JobNotFound"}
         "406": {$ref: "#/components/responses/NotAcceptable"}
-        "410": {$ref: "#/components/responses/FileGone"}
-        "500": {$ref: "#/components/responses/InternalError"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-
-  /api/v1/jobs/{id}/result:
-    get:
-      operationId: getJobResult
-      tags: [jobs]
-      summary: Fetch the result
-      description: The bytes as the worker delivered them, with its media type. JSON with files is shown with a link for each file.
-      security: [{key: [read]}]
-      parameters:
-        - $ref: "#/components/parameters/Id"
-        - $ref: "#/components/parameters/PreferWait"
-      responses:
-        "200":
-          description: The result.
-          headers:
-            Preference-Applied:
-              description: "With Prefer: wait, the longest wait; absent if the peer has not granted one."
-              schema: {type: string}
-            ETag:
-              description: SHA-256 of the bytes; absent for JSON with files.
-              schema: {type: string}
-            Content-Disposition:
-              description: Has the name of a value that is one file.
-              schema: {type: string}
-          content:
-            "*/*":
-              schema: {type: string, format: binary}
-            application/json:
-              schema: {}
-            application/vnd.grapevine.files+json:
-              schema: {$ref: "#/components/schemas/ValueWithFiles"}
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthenticated"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "404": {$ref: "#/components/responses/JobNotFound"}
-        "406": {$ref: "#/components/responses/NotAcceptable"}
-        "409": {$ref: "#/components/responses/NoResult"}
         "410": {$ref: "#/components/responses/FileGone"}
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
@@ -915,6 +958,7 @@ paths:
           content:
             "*/*":
               schema: {type: string, format: binary}
+              example: hello
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -1111,6 +1155,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Job"}
+              examples: {accepted: {$ref: "#/components/examples/AcceptedJob"}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -1226,6 +1271,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Batch"}
+              examples: {accepted: {$ref: "#/components/examples/AcceptedBatch"}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -1280,6 +1326,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Batch"}
+              examples: {cancelled: {$ref: "#/components/examples/CancelledBatch"}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -1312,6 +1359,7 @@ paths:
           content:
             application/x-ndjson:
               schema: {type: string}
+              example: "{\"item\":1,\"result\":{\"n\":1}}\n{\"item\":2,\"result\":{\"n\":2}}\n"
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -1951,12 +1999,10 @@ components:
     BatchBackoff:
       name: backoff
       in: query
-      description: The pauses before further attempts, as JSON of the form that a job has.
+      description: The pauses before further attempts, as JSON such as {"initial":"30s","max":"6h"}.
       schema:
         type: string
         pattern: ^\s*\{[\s\S]*\}\s*$
-        contentMediaType: application/json
-        contentSchema: {$ref: "#/components/schemas/Backoff"}
     BatchConcurrencyKey:
       name: concurrencyKey
       in: query
@@ -1986,8 +2032,6 @@ components:
       schema:
         type: string
         pattern: ^\s*\{[\s\S]*\}\s*$
-        contentMediaType: application/json
-        contentSchema: {$ref: "#/components/schemas/Requirements"}
     BatchTimeout:
       name: timeout
       in: query
@@ -2018,11 +2062,7 @@ components:
     IdempotencyKey:
       name: Idempotency-Key
       in: header
-      description: >-
-        The client's own name for this request, 1 to 255 printable ASCII characters: the same request with the same key
-        is submitted once to each store. Requesters that share a PostgreSQL database have one store. A key is honoured
-        for at least 24 hours, or for at least one hour if its client has more than five million keys.
-        If its job has been deleted by then, the answer has the job's id and status, but no result.
+      description: Optional. With a name such as invoice-7, you can safely repeat the request at this peer.
       schema: {type: string, maxLength: 255, minLength: 1, pattern: "^[!-~][ -~]*$"}
     LabelFilter:
       name: label
@@ -2365,6 +2405,75 @@ components:
             status: 503
             detail: The queue is full. Retry later, or add workers.
 
+  # The usual example of an answer is at its schema, and these show other states. Lists and secrets are shortened.
+  examples:
+    AcceptedJob:
+      summary: A job that waits for a worker
+      value:
+        {id: "01a2cf58-425f-72bb-a40b-1e45c6634f66", type: echo, status: QUEUED, result: null, failure: null,
+        submittedAt: "2027-01-01T03:43:17.599Z", finishedAt: null,
+        requester: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k", requesterName: server, submitter: "127.0.0.1",
+        worker: null, workerName: null, labels: {team: search}, timeout: PT8760H, maxAttempts: 3, delivery: AT_LEAST_ONCE,
+        requirements: null, policy: null, priority: NORMAL, attemptTimeout: PT10M, workers: [], preferredWorker: null,
+        readers: [], callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null,
+        after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: null, waitsFor: null, retrying: false,
+        error: null, nextAttemptAt: null, retryOf: null, retriedBy: null, parent: null, part: null, children: null,
+        progress: null, attempts: [], bids: [], refusals: [], callbackStatus: null, outcomeOnly: false}
+    RetriedJob:
+      summary: The new job
+      value:
+        {id: "01a2cf58-48ed-7562-a40b-1e4093c69b33", type: report, status: QUEUED, result: null, failure: null,
+        submittedAt: "2027-01-01T03:43:19.278Z", finishedAt: null,
+        requester: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k", requesterName: server, submitter: "127.0.0.1",
+        worker: null, workerName: null, labels: {}, timeout: PT8760H, maxAttempts: 3, delivery: AT_LEAST_ONCE,
+        requirements: null, policy: null, priority: NORMAL, attemptTimeout: PT10M, workers: [], preferredWorker: null,
+        readers: [], callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null,
+        after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: null, waitsFor: null, retrying: false,
+        error: null, nextAttemptAt: null, retryOf: "01a2cf58-4768-701a-a40b-1e419436eef2", retriedBy: null, parent: null,
+        part: null, children: null, progress: null, attempts: [], bids: [], refusals: [], callbackStatus: null,
+        outcomeOnly: false}
+    RetriedJobs:
+      summary: One new job
+      value:
+        {items: [{id: "01a2cf58-4a7e-7177-a40b-1e469a05783b", type: report, status: QUEUED, result: null, failure: null,
+        submittedAt: "2027-01-01T03:43:19.678Z", finishedAt: null,
+        requester: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k", requesterName: server, submitter: "127.0.0.1",
+        worker: null, workerName: null, labels: {}, timeout: PT8760H, maxAttempts: 3, delivery: AT_LEAST_ONCE,
+        requirements: null, policy: null, priority: NORMAL, attemptTimeout: PT10M, workers: [], preferredWorker: null,
+        readers: [], callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null,
+        after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: null, waitsFor: null, retrying: false,
+        error: null, nextAttemptAt: null, retryOf: "01a2cf58-48ed-7562-a40b-1e4093c69b33", retriedBy: null, parent: null,
+        part: null, children: null, progress: null, attempts: [], bids: [], refusals: [], callbackStatus: null,
+        outcomeOnly: false}], skipped: [], nextCursor: null}
+    CancelledJob:
+      summary: A cancelled job
+      value:
+        {id: "01a2cf58-4768-701a-a40b-1e419436eef2", type: report, status: CANCELLED, result: null, failure: {code: CANCELLED,
+        detail: "cancelled by the client", retryable: false}, submittedAt: "2027-01-01T03:43:18.888Z",
+        finishedAt: "2027-01-01T03:43:19.098Z", requester: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k",
+        requesterName: server, submitter: "127.0.0.1", worker: null, workerName: null, labels: {}, timeout: PT8760H,
+        maxAttempts: 3, delivery: AT_LEAST_ONCE, requirements: null, policy: null, priority: NORMAL, attemptTimeout: PT10M,
+        workers: [], preferredWorker: null, readers: [], callback: null, runAt: null, delay: null, backoff: null,
+        concurrencyKey: null, concurrencyLimit: null, after: [], afterAny: [], uniqueKey: null, payloadFrom: null,
+        queuedFor: null, waitsFor: null, retrying: false, error: "cancelled by the client", nextAttemptAt: null,
+        retryOf: null, retriedBy: null, parent: null, part: null, children: null, progress: null, attempts: [], bids: [],
+        refusals: [], callbackStatus: null, outcomeOnly: false}
+    AcceptedBatch:
+      summary: A batch that waits for workers
+      value:
+        {id: "01a2cf58-5036-7730-a40b-1e5d014842b9", type: echo, status: QUEUED, labels: {},
+        submittedAt: "2027-01-01T03:43:21.142Z", requester: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k",
+        requesterName: server, submitter: "127.0.0.1", items: 2, queued: 2, running: 0, succeeded: 0, failed: 0,
+        waitsFor: "It waits for a free slot.", refusals: []}
+    CancelledBatch:
+      summary: A cancelled batch
+      value:
+        {id: "01a2cf58-53db-7097-a40b-1e71f2a5778c", type: report, status: CANCELLED, labels: {},
+        submittedAt: "2027-01-01T03:43:22.075Z", finishedAt: "2027-01-01T03:43:22.557Z",
+        requester: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k", requesterName: server, submitter: "127.0.0.1",
+        items: 2, queued: 0, running: 0, succeeded: 0, failed: 2, refusals: [], failure: {code: CANCELLED,
+        detail: "cancelled by the client", retryable: false}}
+
   schemas:
     Activity:
       type: object
@@ -2398,6 +2507,7 @@ components:
       properties:
         items: {type: array, items: {$ref: "#/components/schemas/Activity"}}
       required: [items]
+      example: {items: [{minute: "2027-01-01T03:43:00Z", waiting: 1, finished: 13, started: 7, waited: "PT1.196S"}]}
 
     Attempt:
       type: object
@@ -2525,6 +2635,11 @@ components:
       required:
         [failed, id, items, labels, queued, refusals, requester, running, status, submittedAt,
         succeeded, type]
+      example:
+        {id: "01a2cf58-5036-7730-a40b-1e5d014842b9", type: echo, status: SUCCEEDED, labels: {},
+        submittedAt: "2027-01-01T03:43:21.142Z", finishedAt: "2027-01-01T03:43:21.699Z",
+        requester: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k", requesterName: server, submitter: "127.0.0.1",
+        items: 2, queued: 0, running: 0, succeeded: 2, failed: 0, refusals: []}
 
     BatchPage:
       type: object
@@ -2535,6 +2650,11 @@ components:
           type: [string, "null"]
           description: The cursor for the next page; null on the last one.
       required: [items, nextCursor]
+      example:
+        {items: [{id: "01a2cf58-5036-7730-a40b-1e5d014842b9", type: echo, status: SUCCEEDED, labels: {},
+        submittedAt: "2027-01-01T03:43:21.142Z", finishedAt: "2027-01-01T03:43:21.699Z",
+        requester: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k", requesterName: server, submitter: "127.0.0.1",
+        items: 2, queued: 0, running: 0, succeeded: 2, failed: 0, refusals: []}], nextCursor: null}
 
     BatchSubmission:
       type: object
@@ -2547,7 +2667,7 @@ components:
           examples: [echo]
           pattern: ^[a-z0-9]([a-z0-9.-]{0,62}[a-z0-9])?$
         common:
-          type: object
+          type: [object, "null"]
           description: >-
             Members that each item has besides its own. The items must then be objects without these members. The stored
             payload has them as its first line, and the media type application/x-ndjson;header=common.
@@ -2634,6 +2754,7 @@ components:
           type: string
           description: whsec_ and 32 bytes in Base64, as the libraries of Standard Webhooks expect it.
       required: [secret]
+      example: {secret: "whsec_…"}
 
     CallbackStatus:
       type: object
@@ -2724,6 +2845,9 @@ components:
           type: [string, "null"]
           description: The cursor for the next page; null on the last one.
       required: [items, nextCursor]
+      example:
+        {items: [{sequence: 1, kind: SUBMITTED, at: "2027-01-01T03:43:17.599Z",
+        requester: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k", requesterName: server}], nextCursor: null}
 
     Failure:
       type: object
@@ -2787,26 +2911,29 @@ components:
       properties:
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}
       required: [findings]
+      example:
+        {findings: [{severity: WARNING, subject: "work type report", message: "Its jobs wait, and no machine offers it.",
+        advice: "Start a worker for it. If the name is misspelt, cancel the jobs with POST /api/v1/jobs/cancel?type=report"}]}
 
     InvitationRequest:
       type: object
       description: What the new machine may do. Send either types or member. A network with a shared key accepts only member.
       properties:
         types:
-          type: array
+          type: [array, "null"]
           maxItems: 100
           items: {$ref: "#/components/schemas/WorkTypeName"}
           description: The only work types whose jobs it gets.
         member:
-          type: boolean
+          type: [boolean, "null"]
           description: True for a full member, which may read and run every job. An application has none besides its instances.
         children:
-          type: boolean
+          type: [boolean, "null"]
           description: >-
             Whether it may answer a job with children of its types. It can then make other machines run those types with
             payloads of its choice, and read the results. False if it is left out, but a full member always may.
         pool:
-          type: string
+          type: [string, "null"]
           maxLength: 64
           pattern: ^[a-z0-9]([a-z0-9.-]{0,62}[a-z0-9])?$
           description: >-
@@ -2818,15 +2945,15 @@ components:
       description: What a machine or a pool may do from now on. Send either types or member.
       properties:
         types:
-          type: array
+          type: [array, "null"]
           maxItems: 100
           items: {$ref: "#/components/schemas/WorkTypeName"}
           description: The only work types whose jobs it gets.
         member:
-          type: boolean
+          type: [boolean, "null"]
           description: True for a full member, which may read and run every job. An application has none besides its instances.
         children:
-          type: boolean
+          type: [boolean, "null"]
           description: >-
             Whether it may answer a job with children of its types. It can then make other machines run those types with
             payloads of its choice, and read the results. False if it is left out, but a full member always may.
@@ -2847,6 +2974,7 @@ components:
           type: [string, "null"]
           description: What to correct first; null if nothing is wrong.
       required: [line, singleUse, warning]
+      example: {line: "grapevine-…", singleUse: true, warning: null}
 
     Job:
       type: object
@@ -2862,6 +2990,12 @@ components:
             another attempt. DIALING: a worker was chosen. RUNNING: a worker has the job. The others are outcomes and
             final.
           x-extensible-enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
+        result:
+          anyOf: [{$ref: "#/components/schemas/Result"}, {type: "null"}]
+          description: What the worker delivered; with SUCCEEDED.
+        failure:
+          anyOf: [{$ref: "#/components/schemas/Failure"}, {type: "null"}]
+          description: Why the job did not succeed; only with an outcome other than SUCCEEDED.
         labels: {type: object, additionalProperties: {type: string}, example: {team: search}}
         submittedAt: {type: string, format: date-time}
         finishedAt:
@@ -2995,12 +3129,6 @@ components:
           type: array
           description: Workers that know the type and do not take a job that waits, or did not take one that none did.
           items: {$ref: "#/components/schemas/Refusal"}
-        failure:
-          anyOf: [{$ref: "#/components/schemas/Failure"}, {type: "null"}]
-          description: Why the job did not succeed; only with an outcome other than SUCCEEDED.
-        result:
-          anyOf: [{$ref: "#/components/schemas/Result"}, {type: "null"}]
-          description: What the worker delivered; with SUCCEEDED.
         callback:
           type: [string, "null"]
           description: URL that gets a webhook when the job has ended; null for none.
@@ -3018,6 +3146,23 @@ components:
         delivery, error, failure, finishedAt, preferredWorker, id, labels, maxAttempts, nextAttemptAt, outcomeOnly, parent,
         part, policy, priority, progress, queuedFor, readers, refusals, requester, requesterName, requirements, result, retrying,
         retriedBy, retryOf, runAt, status, submittedAt, submitter, timeout, type, waitsFor, worker, workerName, workers]
+      example:
+        {id: "01a2cf58-425f-72bb-a40b-1e45c6634f66", type: echo, status: SUCCEEDED, result: {mediaType: application/json,
+        size: 33, digest: "76dc4bf7cdfdf343fbee4e1355f9632b2d9d503a34ff2c4d4d9875bdaeaa9676", json: {greeting: hello,
+        count: 3}}, failure: null, submittedAt: "2027-01-01T03:43:17.599Z", finishedAt: "2027-01-01T03:43:17.725Z",
+        requester: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k", requesterName: server, submitter: "127.0.0.1",
+        worker: "12D3KooWN5A9Nh9WaP8Covr5KB1Y9CuMNtfBBrtNreaiRpMQn2EG", workerName: worker-1, labels: {team: search},
+        timeout: PT8760H, maxAttempts: 3, delivery: AT_LEAST_ONCE, requirements: null, policy: null, priority: NORMAL,
+        attemptTimeout: PT10M, workers: [], preferredWorker: null, readers: [], callback: null, runAt: null, delay: null,
+        backoff: null, concurrencyKey: null, concurrencyLimit: null, after: [], afterAny: [], uniqueKey: null,
+        payloadFrom: null, queuedFor: "PT0.001S", waitsFor: null, retrying: false, error: null, nextAttemptAt: null,
+        retryOf: null, retriedBy: null, parent: null, part: null, children: null, progress: null, attempts: [{number: 1,
+        award: 1, worker: "12D3KooWN5A9Nh9WaP8Covr5KB1Y9CuMNtfBBrtNreaiRpMQn2EG", workerName: worker-1,
+        awardedAt: "2027-01-01T03:43:17.599Z", startedAt: "2027-01-01T03:43:17.662Z", endedAt: "2027-01-01T03:43:17.725Z",
+        end: SUCCEEDED, detail: "", stackTrace: null, codeVersion: null, progress: null, contact: null, silentSince: null}],
+        bids: [{attempt: 1, award: 1, worker: "12D3KooWN5A9Nh9WaP8Covr5KB1Y9CuMNtfBBrtNreaiRpMQn2EG", workerName: worker-1,
+        score: 0.626, verdict: CHOSEN, freeSlots: 1, load: {running: 0, reserved: 1, slots: 64, cpu: 1.0, memory: 0.36}}],
+        refusals: [], callbackStatus: null, outcomeOnly: false}
 
     JobEvent:
       type: object
@@ -3156,6 +3301,23 @@ components:
           type: [string, "null"]
           description: The cursor for the next page; null on the last one.
       required: [items, nextCursor]
+      example:
+        {items: [{id: "01a2cf58-425f-72bb-a40b-1e45c6634f66", type: echo, status: SUCCEEDED, result: {mediaType: null,
+        size: 33, digest: null, json: null}, failure: null, submittedAt: "2027-01-01T03:43:17.599Z",
+        finishedAt: "2027-01-01T03:43:17.725Z", requester: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k",
+        requesterName: server, submitter: "127.0.0.1", worker: "12D3KooWN5A9Nh9WaP8Covr5KB1Y9CuMNtfBBrtNreaiRpMQn2EG",
+        workerName: worker-1, labels: {team: search}, timeout: PT8760H, maxAttempts: 3, delivery: AT_LEAST_ONCE,
+        requirements: null, policy: null, priority: NORMAL, attemptTimeout: PT10M, workers: [], preferredWorker: null,
+        readers: [], callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null,
+        after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: "PT0.001S", waitsFor: null, retrying: false,
+        error: null, nextAttemptAt: null, retryOf: null, retriedBy: null, parent: null, part: null, children: null,
+        progress: null, attempts: [{number: 1, award: 1, worker: "12D3KooWN5A9Nh9WaP8Covr5KB1Y9CuMNtfBBrtNreaiRpMQn2EG",
+        workerName: worker-1, awardedAt: "2027-01-01T03:43:17.599Z", startedAt: "2027-01-01T03:43:17.662Z",
+        endedAt: "2027-01-01T03:43:17.725Z", end: SUCCEEDED, detail: "", stackTrace: null, codeVersion: null, progress: null,
+        contact: null, silentSince: null}], bids: [{attempt: 1, award: 1,
+        worker: "12D3KooWN5A9Nh9WaP8Covr5KB1Y9CuMNtfBBrtNreaiRpMQn2EG", workerName: worker-1, score: 0.626, verdict: CHOSEN,
+        freeSlots: 1, load: {running: 0, reserved: 1, slots: 64, cpu: 1.0, memory: 0.36}}], refusals: [],
+        callbackStatus: null, outcomeOnly: false}], nextCursor: "01a2cf58-425f-72bb-a40b-1e45c6634f66"}
 
     BulkSubmission:
       type: object
@@ -3189,6 +3351,9 @@ components:
                 x-extensible-enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
             required: [id, type, status]
       required: [items]
+      example:
+        {items: [{id: "01a2cf58-4b3f-7468-a40b-1e68ab123b50", type: echo, status: QUEUED},
+        {id: "01a2cf58-4b41-7582-a40b-1e53e614edde", type: echo, status: SCHEDULED}]}
 
     JobSubmission:
       type: object
@@ -3380,6 +3545,18 @@ components:
           type: [string, "null"]
           description: The cursor that continues with further jobs; null if there are none.
       required: [items, nextCursor, skipped]
+      example:
+        {items: [{id: "01a2cf58-48ed-7562-a40b-1e4093c69b33", type: report, status: CANCELLED, result: null,
+        failure: {code: CANCELLED, detail: "cancelled by the client", retryable: false},
+        submittedAt: "2027-01-01T03:43:19.278Z", finishedAt: "2027-01-01T03:43:19.495Z",
+        requester: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k", requesterName: server, submitter: "127.0.0.1",
+        worker: null, workerName: null, labels: {}, timeout: PT8760H, maxAttempts: 3, delivery: AT_LEAST_ONCE,
+        requirements: null, policy: null, priority: NORMAL, attemptTimeout: PT10M, workers: [], preferredWorker: null,
+        readers: [], callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null,
+        after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: null, waitsFor: null, retrying: false,
+        error: "cancelled by the client", nextAttemptAt: null, retryOf: "01a2cf58-4768-701a-a40b-1e419436eef2",
+        retriedBy: null, parent: null, part: null, children: null, progress: null, attempts: [], bids: [], refusals: [],
+        callbackStatus: null, outcomeOnly: false}], skipped: [], nextCursor: null}
 
     Schedule:
       type: object
@@ -3417,6 +3594,14 @@ components:
         lastSkipReason: {type: [string, "null"]}
       required:
         [cron, job, lastJob, lastJobStatus, lastSkipReason, lastSkippedAt, name, nextRunAt, paused, skippedTurns, stopped, submitter, zone]
+      example:
+        {name: nightly, cron: "0 3 * * *", zone: Europe/Berlin, job: {type: echo, payload: {report: sales},
+        labels: {schedule: nightly}, timeout: PT8760H, maxAttempts: 3, delivery: AT_LEAST_ONCE, requirements: null,
+        policy: null, priority: NORMAL, attemptTimeout: PT10M, workers: [], preferredWorker: null, readers: [],
+        callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null, after: [],
+        afterAny: [], uniqueKey: null, payloadFrom: null}, submitter: "127.0.0.1", paused: false, stopped: null,
+        nextRunAt: "2027-01-02T02:00:00Z", lastJob: null, lastJobStatus: null, skippedTurns: 0, lastSkippedAt: null,
+        lastSkipReason: null}
 
     SchedulePage:
       type: object
@@ -3427,11 +3612,21 @@ components:
           type: [string, "null"]
           description: The cursor for the next page; null on the last one.
       required: [items, nextCursor]
+      example:
+        {items: [{name: nightly, cron: "0 3 * * *", zone: Europe/Berlin, job: {type: echo, payload: {report: sales},
+        labels: {schedule: nightly}, timeout: PT8760H, maxAttempts: 3, delivery: AT_LEAST_ONCE, requirements: null,
+        policy: null, priority: NORMAL, attemptTimeout: PT10M, workers: [], preferredWorker: null, readers: [],
+        callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null, after: [],
+        afterAny: [], uniqueKey: null, payloadFrom: null}, submitter: "127.0.0.1", paused: false, stopped: null,
+        nextRunAt: "2027-01-02T02:00:00Z", lastJob: null, lastJobStatus: null, skippedTurns: 0, lastSkippedAt: null,
+        lastSkipReason: null}], nextCursor: null}
 
     ScheduleSubmission:
       type: object
       additionalProperties: false
-      description: A schedule to store. Members that only answers have are ignored, and other unknown ones are refused.
+      description: >-
+        A schedule to store. Null means the same as leaving the member out.
+        Members that only answers have are ignored, and other unknown ones are refused.
       properties:
         cron:
           type: string
@@ -3467,6 +3662,9 @@ components:
         reward: {type: integer, format: int64, description: What a worker earns for each job or item that succeeds.}
         defaults: {$ref: "#/components/schemas/QueueDefaults"}
       required: [dead, defaults, oldestWaitingFor, paused, rateLimit, reward, running, scheduled, type, waiting, workers]
+      example:
+        {type: report, waiting: 1, scheduled: 0, running: 0, dead: 0, oldestWaitingFor: "PT0.488S", workers: 0, paused: true,
+        rateLimit: null, reward: 0, defaults: {attemptTimeout: null, maxAttempts: null, backoff: null}}
 
     QueueDefaults:
       type: object
@@ -3494,6 +3692,10 @@ components:
           type: [string, "null"]
           description: The cursor for the next page; null on the last one.
       required: [items, nextCursor]
+      example:
+        {items: [{type: echo, waiting: 0, scheduled: 0, running: 0, dead: 0, oldestWaitingFor: null, workers: 3,
+        paused: false, rateLimit: null, reward: 0, defaults: {attemptTimeout: null, maxAttempts: null, backoff: null}}],
+        nextCursor: null}
 
     QueueActivity:
       type: object
@@ -3521,15 +3723,21 @@ components:
       properties:
         items: {type: array, items: {$ref: "#/components/schemas/QueueActivity"}}
       required: [items]
+      example:
+        {items: [{type: echo, succeeded: [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 8], failed: [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0],
+        medianRunTime: "PT0.015S", p95RunTime: "PT0.068S"}]}
 
     QueueChange:
       type: object
       additionalProperties: false
-      description: New rules for a queue. Members that only answers have are ignored, and other unknown ones are refused.
+      description: >-
+        New rules for a queue. Null means the same as leaving the member out, except for rateLimit.
+        Members that only answers have are ignored, and other unknown ones are refused.
       properties:
-        defaults: {$ref: "#/components/schemas/QueueDefaults"}
+        defaults:
+          anyOf: [{$ref: "#/components/schemas/QueueDefaults"}, {type: "null"}]
         paused:
-          type: boolean
+          type: [boolean, "null"]
           description: >-
             A paused queue accepts jobs and starts none. Waiting jobs do not expire, and their
             timeouts count anew from the end of the pause.
@@ -3537,7 +3745,7 @@ components:
           anyOf: [{$ref: "#/components/schemas/RateLimit"}, {type: "null"}]
           description: Null removes the limit.
         reward:
-          type: integer
+          type: [integer, "null"]
           format: int64
           minimum: 0
           maximum: 1000000
@@ -3660,6 +3868,7 @@ components:
           type: integer
           description: The jobs that ran here when it began.
       required: [running, until]
+      example: {until: "2027-01-01T04:43:23.507Z", running: 0}
 
     MemberPage:
       type: object
@@ -3680,6 +3889,10 @@ components:
           type: boolean
           description: Whether the network has a key. Invitations and removals need one.
       required: [items, pools, privateNetwork, removed]
+      example:
+        {items: [{peerId: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k", name: server, self: true,
+        administrator: false, invitedBy: null, connected: false, lastSeen: null, pausedUntil: null, version: "0.1.0-SNAPSHOT",
+        types: null, children: true, pool: null}], pools: [], removed: [], privateNetwork: false}
 
     Network:
       type: object
@@ -3698,6 +3911,12 @@ components:
         connections: {type: array, items: {$ref: "#/components/schemas/Connection"}}
         topics: {type: array, items: {$ref: "#/components/schemas/Topic"}}
       required: [addresses, connections, name, peerId, topics]
+      example:
+        {peerId: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k", name: server,
+        addresses: ["/ip4/127.0.0.1/tcp/34429/p2p/12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k"],
+        connections: [{peerId: "12D3KooWN5A9Nh9WaP8Covr5KB1Y9CuMNtfBBrtNreaiRpMQn2EG", name: worker-1,
+        address: "/ip4/127.0.0.1/tcp/40034", outbound: false, agent: "grapevine/0.1.0-SNAPSHOT"}],
+        topics: [{name: "/grapevine/1/outcomes", subscribers: [], mesh: []}]}
 
     Outcome:
       type: object
@@ -3765,6 +3984,13 @@ components:
           type: [string, "null"]
           description: The cursor for the next page; null on the last one.
       required: [items, nextCursor]
+      example:
+        {items: [{position: 2, heardAt: "2027-01-01T03:43:17.790Z", conflicting: false,
+        jobId: "01a2cf58-425f-72bb-a40b-1e45c6634f66", type: echo, status: SUCCEEDED,
+        requester: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k", requesterName: server,
+        worker: "12D3KooWN5A9Nh9WaP8Covr5KB1Y9CuMNtfBBrtNreaiRpMQn2EG", workerName: worker-1, attempts: 1, failure: null,
+        resultDigest: "7311c694c7c3b3f8b74e5f0e3e0ab4c74ed2b574a6af4384facd502a05576693", usage: {runTime: "PT0.029S",
+        payloadSize: 33, resultSize: 33}, reward: 0, envelope: 2, place: 0}], nextCursor: "2"}
 
     PeerId:
       type: string
@@ -3811,6 +4037,9 @@ components:
           type: string
           description: What it means and what to do.
       required: [description, status, title, type]
+      example:
+        {type: "/problems/job-not-found", title: "Job not found", status: 404,
+        description: "No reachable peer has a job with this id that this client may use."}
 
     ProblemKindPage:
       type: object
@@ -3818,6 +4047,9 @@ components:
       properties:
         items: {type: array, items: {$ref: "#/components/schemas/ProblemKind"}}
       required: [items]
+      example:
+        {items: [{type: "/problems/malformed-json", title: "Malformed JSON", status: 400,
+        description: "The body is not one JSON object in UTF-8 with unique member names. The detail says what is wrong and where."}]}
 
     Progress:
       type: object
@@ -3932,6 +4164,10 @@ components:
           description: The value, with null in the place of each file.
         files: {type: array, items: {$ref: "#/components/schemas/JobFile"}}
       required: [files, json, mediaType]
+      example:
+        {mediaType: "application/vnd.grapevine.fields+json", json: {file: null}, files: [{place: "/file", name: "hello.txt",
+        mediaType: text/plain, size: 5, digest: "2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824",
+        url: "/api/v1/jobs/01a2cf58-4d9e-77cc-a40b-1e4f1c6f7337/files/2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824?name=hello.txt"}]}
 
     JobFile:
       type: object
@@ -3958,6 +4194,7 @@ components:
       properties:
         digests: {type: array, maxItems: 1000, items: {$ref: "#/components/schemas/Digest"}}
       required: [digests]
+      example: {digests: [ec31682fde561917952ff78a7a8adeffd0febc372dd26871916c46c630381b45]}
 
     LoginLink:
       type: object
@@ -3967,6 +4204,7 @@ components:
           type: string
           description: What follows the address of the web UI; empty where no key is needed.
       required: [fragment]
+      example: {fragment: "#login=…"}
 
     LoginToken:
       type: object
@@ -3976,6 +4214,7 @@ components:
           type: string
           description: To be sent in place of the key; empty where no key is needed.
       required: [token]
+      example: {token: "…"}
 
     Session:
       type: object
@@ -3991,6 +4230,7 @@ components:
           example: [metrics, read, submit]
           items: {type: string}
       required: [name, rights]
+      example: {name: everyone, rights: [metrics, read, submit, admin]}
 
     Topic:
       type: object
@@ -4071,6 +4311,9 @@ components:
           type: [string, "null"]
           description: The cursor for the next page; null on the last one.
       required: [items, nextCursor]
+      example:
+        {items: [{peerId: "12D3KooWN5A9Nh9WaP8Covr5KB1Y9CuMNtfBBrtNreaiRpMQn2EG", name: worker-1, jobs: 6,
+        runTime: "PT0.093997774S", payloadSize: 133, resultSize: 133, reward: 0}], nextCursor: null}
 
     WorkType:
       type: object
@@ -4100,6 +4343,11 @@ components:
           type: [string, "null"]
           description: The cursor for the next page; null on the last one.
       required: [items, nextCursor]
+      example:
+        {items: [{name: echo,
+        description: "Returns the payload unchanged, after a delay or with a failure if it asks for one.",
+        payloadSchema: {description: "Any JSON. In an object, these members control the run."}, example: {message: hello,
+        delay: "PT0.2S"}}], nextCursor: null}
 
     Worker:
       type: object
@@ -4198,3 +4446,10 @@ components:
           type: [string, "null"]
           description: The cursor for the next page; null on the last one.
       required: [items, nextCursor]
+      example:
+        {items: [{peerId: "12D3KooWFRCnLFbcJfN8XG3CWpLJwFNKNtmKymRxkMvuWnckvXaZ", name: worker-3, workTypes: [echo,
+        web-scrape], obstacles: {http: "the endpoint of http accepts no connections"}, failing: [], codeVersion: null,
+        reloadFailure: null, attributes: {arch: amd64, cpus: "2", memory-mb: "24102", name: worker-3, os: linux},
+        load: {running: 0, reserved: 1, slots: 2, cpu: 1.0, memory: 0.36}, lastSeen: "2027-01-01T03:43:17.047Z",
+        version: "0.1.0-SNAPSHOT", capabilities: [take-over], self: false, reach: {way: DIRECT, relay: null, relayName: null,
+        detail: "It dialled this machine from /ip4/127.0.0.1/tcp/40056."}}], nextCursor: null}

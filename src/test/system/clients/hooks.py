@@ -39,6 +39,8 @@ BEYOND_SCHEMAS = re.compile(
             # No pattern says which URLs can be parsed, or which addresses callbacks may reach.
             r"must be an absolute http or https URL",
             r'"(pointer|parameter)":"(/job|/jobs/[0-9]+)?/?callback"',
+            # A form may have any members, but an empty one cannot be encoded.
+            r"a form needs (at least one part|a boundary)",
             # An empty string of lines is sent as no body at all.
             r"The batch has no items",
         ]

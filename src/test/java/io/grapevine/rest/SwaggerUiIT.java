@@ -5,6 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.service.GrapevineService;
 import io.grapevine.testing.Browser;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,7 +16,9 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.web.server.LocalServerPort;
 import org.springframework.test.annotation.DirtiesContext;
@@ -77,6 +82,24 @@ class SwaggerUiIT {
     }
     assertThat(tests).isNotEmpty();
     return tests.stream();
+  }
+
+  @Test
+  void chosenFileIsSubmittedWithItsName(@TempDir Path folder) throws IOException {
+    String operation = "#operations-jobs-submitRawJob";
+    browser.open("http://localhost:" + port + "/swagger-ui.html");
+    browser.clickOn(operation + " .opblock-summary-control");
+    browser.choose(
+        operation + " input[type=file]", Files.writeString(folder.resolve("note.txt"), "hello"));
+
+    browser.clickOn(operation + " .execute");
+
+    String answer = browser.textOf(operation + " .live-responses-table .highlight-code code");
+    String job = "/api/v1/jobs/" + JsonMapper.shared().readTree(answer).required("id").asString();
+    awaitSuccess(job);
+    JsonNode file = fetch(job).requiredAt("/result/files/0");
+    assertThat(file.path("name").asString()).isEqualTo("note.txt");
+    assertThat(file.path("size").asInt()).isEqualTo(5);
   }
 
   private static void run(String operation, String mediaType, String example) {

@@ -595,7 +595,6 @@ class JobQueueTest {
         "'reward':-1 | /reward",
         "'reward':1000001 | /reward",
         "'reward':1.5 | /reward",
-        "'reward':null | /reward",
         "'defaults':{'maxAttempts':0} | /defaults/maxAttempts",
         "'defaults':{'attemptTimeout':'soon'} | /defaults/attemptTimeout",
         "'rateLimit':{'jobs':0,'per':'1m'} | /rateLimit/jobs",
@@ -605,6 +604,38 @@ class JobQueueTest {
   void wrongMemberOfAQueueIsNamed(String members, String pointer) {
     JsonNode problem = call(ADMIN, "PUT", "queues/wrong", "{" + members + "}", 400);
     assertThat(problem.findValuesAsString("pointer")).containsExactly(pointer);
+  }
+
+  @Test
+  void queueKeepsTheRulesThatAChangeSetsToNull() {
+    String path = "queues/kept";
+    String rules =
+        "{'paused':true,'reward':3,'defaults':{'maxAttempts':5},'rateLimit':{'jobs':5,'per':'1m'}}";
+    JsonNode before = call(ADMIN, "PUT", path, rules, 200);
+
+    call(ADMIN, "PUT", path, "{'paused':null,'reward':null,'defaults':null}", 200);
+
+    assertThat(get(path, "Queue")).isEqualTo(before);
+  }
+
+  @Test
+  void queueOfAnUnusedTypeIsEmpty() {
+    assertThat(text(get("queues/unused", "Queue"), "/waiting")).isEqualTo("0");
+    call(ADA, "GET", "queues/No_Type", "", 400);
+  }
+
+  @Test
+  void scheduleAndItsNestedObjectsReadNullAsAbsent() {
+    String path = "schedules/sparse";
+    String job =
+        "{'type':'none','payload':1,'labels':null,'requirements':{'hard':null,'soft':null},"
+            + "'backoff':{'initial':'1s','max':null}}";
+    call(ADA, "PUT", path, "{'cron':'0 3 1 1 *','zone':null,'paused':null,'job':" + job + "}", 201);
+
+    JsonNode paused = call(ADA, "PUT", path, "{'cron':null,'job':null,'paused':true}", 200);
+
+    assertThat(text(paused, "/job/type")).isEqualTo("none");
+    call(ADA, "DELETE", path, "", 204);
   }
 
   @Test

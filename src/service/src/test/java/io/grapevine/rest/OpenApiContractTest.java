@@ -90,6 +90,53 @@ class OpenApiContractTest extends RestTest {
   }
 
   @Test
+  void successfulJsonAnswersHaveValidExamples() throws Exception {
+    ContractSchemas schemas = ContractSchemas.ofContract();
+    List<JsonNode> bodies =
+        contract().path("paths").findValues("responses").stream()
+            .flatMap(JsonNode::propertyStream)
+            .filter(response -> response.getKey().startsWith("2"))
+            .flatMap(
+                response -> Contract.resolve(response.getValue()).path("content").propertyStream())
+            .filter(content -> content.getKey().endsWith("json"))
+            .map(Map.Entry::getValue)
+            .toList();
+
+    assertThat(bodies).isNotEmpty();
+    for (JsonNode body : bodies) {
+      String schema = body.at("/schema/$ref").asString("").replace("#/components/schemas/", "");
+      assertThat(examplesOf(body)).as(body.toString()).isNotEmpty();
+      if (!schema.isEmpty()) { // A payload or a result may be any JSON.
+        assertThat(examplesOf(body))
+            .allSatisfy(it -> assertThat(schemas.errors(schema, it.toString())).isEmpty());
+      }
+    }
+  }
+
+  /** The examples that Swagger UI shows: those of the body, or else that of its schema. */
+  private static List<JsonNode> examplesOf(JsonNode body) {
+    if (body.has("examples")) {
+      return body.path("examples")
+          .valueStream()
+          .map(it -> Contract.resolve(it).required("value"))
+          .toList();
+    }
+    JsonNode owner = body.has("example") ? body : Contract.resolve(body.path("schema"));
+    return owner.optional("example").stream().toList();
+  }
+
+  @Test
+  void jobBeginsWithItsIdTypeStatusAndResult() throws Exception {
+    JsonNode submitted = json(submit("{\"type\":\"echo\",\"payload\":1}"));
+    JsonNode read = json(get("/api/v1/jobs/" + submitted.path("id").asString()));
+    JsonNode schema = contract().at("/components/schemas/Job");
+
+    assertThat(List.of(submitted, read, schema.path("properties"), schema.path("example")))
+        .allSatisfy(
+            job -> assertThat(job.propertyNames()).startsWith("id", "type", "status", "result"));
+  }
+
+  @Test
   void jobExamplesAreValidAndAccepted() throws Exception {
     JsonNode examples =
         contract().at("/paths/~1api~1v1~1jobs/post/requestBody/content/application~1json/examples");

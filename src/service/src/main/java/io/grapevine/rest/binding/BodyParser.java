@@ -68,8 +68,8 @@ final class BodyParser extends JsonParserDelegate implements RequestRecord.Error
     return nextToken() == JsonToken.VALUE_STRING ? getString() : null;
   }
 
-  @Override
-  public Set<String> sentMembers() {
+  /** The names that the client has sent, also those whose value is null. */
+  Set<String> sentMembers() {
     return namesAt(streamReadContext().getNestingDepth() + 1);
   }
 

@@ -5,7 +5,6 @@ import io.grapevine.coordination.PayloadError;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ValidationErrors;
 import java.util.List;
-import java.util.Set;
 
 /**
  * A record that is the body of a request, or a part of one. {@link RequestBinder} checks the types
@@ -45,9 +44,6 @@ public interface RequestRecord {
      * @param path the names and indexes that lead from the record to the value
      */
     void add(String detail, Object... path);
-
-    /** The names that the client has sent, also those whose value is null. */
-    Set<String> sentMembers();
 
     /** Whether a member has been reported. */
     boolean has(String member);

@@ -33,6 +33,9 @@ record BatchItems(
     @Nullable RawJson common,
     @NotNull(message = "is required: a list of payloads") List<RawJson> items)
     implements RequestRecord {
+  BatchItems {
+    common = RawJson.NULL.equals(common) ? null : common;
+  }
 
   /**
    * Reads a body with one item per line.

@@ -75,7 +75,8 @@ final class QueueController {
       Queues.Defaults defaults) {}
 
   /**
-   * New rules for a queue. One that is absent stays as it is.
+   * New rules for a queue. One that is absent or null stays as it is, except that null removes the
+   * rate limit.
    *
    * @param rateLimit empty to remove the limit
    */
@@ -89,20 +90,6 @@ final class QueueController {
     @Override
     public boolean ignores(String member) {
       return READ_ONLY.contains(member);
-    }
-
-    @Override
-    public void check(Errors errors) {
-      refuseNull("paused", paused, errors);
-      refuseNull("reward", reward, errors);
-      refuseNull("defaults", defaults, errors);
-    }
-
-    /** A client might expect null to reset the rule, as it does for the rate limit. */
-    private static void refuseNull(String member, @Nullable Object value, Errors errors) {
-      if (value == null && errors.sentMembers().contains(member)) {
-        errors.add("must have a value, or be left out", member);
-      }
     }
 
     @Override
@@ -193,6 +180,12 @@ final class QueueController {
     if (Objects.equals(change.paused(), false)) {
       queues.setPaused(type, false);
     }
+    return get(type);
+  }
+
+  @GetMapping("/{type}")
+  @Requires(AccessLevel.READ)
+  QueueView get(@PathVariable WorkType type) {
     return view(type, queues.all().getOrDefault(type, Queues.State.EMPTY), workers());
   }
 

@@ -208,7 +208,8 @@ public record JobSubmission(
                   "/readers/" + clients.size(), String.valueOf(unclear.getMessage()))));
     }
     // An answer shows a delay together with the time that followed from it.
-    boolean hasDelay = delay != null && !delay.isZero() && (submittedAt == null || runAt == null);
+    boolean isAnswer = submittedAt != null && !submittedAt.equals(RawJson.NULL);
+    boolean hasDelay = delay != null && !delay.isZero() && (!isAnswer || runAt == null);
     return JobOptions.builder()
         .timeout(timeout)
         .attemptTimeout(attemptTimeout)

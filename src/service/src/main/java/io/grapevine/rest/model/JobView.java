@@ -41,6 +41,8 @@ public record JobView(
     UUID id,
     String type,
     JobStatus status,
+    @Nullable ResultView result,
+    @Nullable FailureView failure,
     Instant submittedAt,
     @Nullable Instant finishedAt,
     String requester,
@@ -63,8 +65,6 @@ public record JobView(
     List<AttemptView> attempts,
     List<BidView> bids,
     List<RefusalView> refusals,
-    @Nullable FailureView failure,
-    @Nullable ResultView result,
     @Nullable CallbackStatus callbackStatus,
     boolean outcomeOnly) {
 
@@ -145,6 +145,8 @@ public record JobView(
         spec.id().value(),
         spec.type().name(),
         job.status(),
+        result,
+        outcome == null ? null : FailureView.of(outcome.failure(), job, now.failedPart(), names),
         job.submittedAt(),
         job.finishedAt(),
         job.requester().toString(),
@@ -169,8 +171,6 @@ public record JobView(
         job.attempts().stream().map(attempt -> AttemptView.of(attempt, names)).toList(),
         job.attempts().stream().flatMap(attempt -> BidView.of(attempt, names)).toList(),
         now.refusals().stream().map(refusal -> RefusalView.of(refusal, names)).toList(),
-        outcome == null ? null : FailureView.of(outcome.failure(), job, now.failedPart(), names),
-        result,
         callback,
         false);
   }
@@ -182,6 +182,8 @@ public record JobView(
         outcome.job().value(),
         outcome.type().name(),
         outcome.status(),
+        null,
+        FailureView.of(outcome.failure()),
         Instant.ofEpochMilli(outcome.job().epochMillis()),
         entry.receivedAt(),
         outcome.requester().toString(),
@@ -204,8 +206,6 @@ public record JobView(
         List.of(),
         List.of(),
         List.of(),
-        FailureView.of(outcome.failure()),
-        null,
         null,
         true);
   }

@@ -23,6 +23,12 @@ class BatchItemsTest {
       new RequestBinder(Validation.buildDefaultValidatorFactory().getValidator());
 
   @Test
+  void commonMembersThatAreNullCountAsAbsent() throws IOException {
+    assertThat(read("{'type':null,'common':null,'items':[1,null]}"))
+        .isEqualTo(read("{'items':[1,null]}"));
+  }
+
+  @Test
   void commonMembersAreStoredOnceAndReachEachItem() throws IOException {
     Content batch = read("{'common':{'a':1.10},'items':[{'b':2},{\n}]}");
 
