@@ -27,6 +27,7 @@ import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.job.AttemptEnd;
+import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
@@ -369,7 +370,11 @@ public final class JobMeters implements CoordinationListener {
       switch (end.end()) {
         case SUCCEEDED -> countAttempt(worker, "succeeded");
         case DECLINED, HANDED_BACK, NOT_BEGUN, CANCELLED, EXPIRED -> {}
-        default -> countAttempt(worker, "failed");
+        default -> {
+          if (end.verdict() == null || end.verdict().code() != FailureCode.INPUT_REJECTED) {
+            countAttempt(worker, "failed");
+          }
+        }
       }
       if (startedAt != null && end.end() != AttemptEnd.NOT_BEGUN) {
         phase("result", startedAt, end.at());

@@ -6,6 +6,8 @@ import io.grapevine.coordination.monitoring.CoordinationListener.Dropped;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -230,14 +232,18 @@ class JobMetersTest {
   }
 
   @Test
-  void attemptsAreCountedByTypeAndByMachine() {
+  void attemptsAreCountedByTypeAndBadInputIsNoFailureOfAMachine() {
     var _ = meters.machineTag(Peers.numbered(1), "attic");
     var _ = meters.machineTag(Peers.numbered(2), "cellar");
     Story story = new Story("mail");
     story.awarded(1, 10);
     story.ended(1, AttemptEnd.WORK_FAILED, 20);
     story.awarded(2, 30);
-    story.ended(2, AttemptEnd.DECLINED, 40);
+    Failure badInput = Failure.permanent(FailureCode.INPUT_REJECTED, "That is no address.");
+    JobId id = story.job.id();
+    meters.jobEvent(
+        new JobEvent.AttemptEnded(
+            id, story.at(40), new AttemptId(id, 2), AttemptEnd.WORK_FAILED, "", badInput));
 
     assertThat(count("grapevine.attempts", "type", "mail")).isEqualTo(2);
     assertThat(count("grapevine.machine.attempts", "outcome", "failed")).isEqualTo(1);
