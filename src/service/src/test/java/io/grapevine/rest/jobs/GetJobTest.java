@@ -37,6 +37,8 @@ class GetJobTest extends RestTest {
             "id",
             "type",
             "status",
+            "result",
+            "failure",
             "submittedAt",
             "finishedAt",
             "requester",
@@ -79,8 +81,6 @@ class GetJobTest extends RestTest {
             "attempts",
             "bids",
             "refusals",
-            "failure",
-            "result",
             "callbackStatus",
             "outcomeOnly");
     assertThat(body.path("submittedAt").asString("")).isEqualTo("2023-11-14T22:13:21Z");
