@@ -16,8 +16,10 @@ BEYOND_SCHEMAS = re.compile(
             r"the grapevine\.jobs\.max-",
             r"names an unknown machine",
             r"which is no stored job or batch",
+            r"does not have this file any more",
             # They relate two parameters, or a parameter and the body.
             r"must not differ from the type in the body",
+            r"must be the SHA-256 of the body",
             r'"parameter":"type","detail":"is required',
             r"must name each label once",
             r"must be left out if the job has runAt",
@@ -53,7 +55,7 @@ UNREAL_OFFSET = re.compile(r"[0-9][+-](18|19|2[0-3]):[0-9]{2}")
 @schemathesis.check
 def valid_requests_are_accepted(context, response, case):
     """The check positive_data_acceptance of Schemathesis, without the refusals above."""
-    if response.status_code == 400 and BEYOND_SCHEMAS.search(response.text):
+    if response.status_code in (400, 410) and BEYOND_SCHEMAS.search(response.text):
         return None
     if b"must be an RFC 3339 time" in response.content and UNREAL_OFFSET.search(str((case.query, case.body))):
         return None
