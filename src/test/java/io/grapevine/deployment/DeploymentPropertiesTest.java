@@ -26,7 +26,8 @@ class DeploymentPropertiesTest {
   @Test
   void chartSetsOnlyPropertiesThatExist() throws IOException {
     assertThat(properties())
-        .containsAll(variables(TEMPLATE, "- name: (GRAPEVINE_(?:ACCESS_KEYS|[A-Z_]+))"));
+        .containsAll(
+            variables(TEMPLATE, "- name: (GRAPEVINE_(?:ACCESS_KEYS|WORKER_ATTRIBUTES|[A-Z_]+))"));
   }
 
   @Test
