@@ -523,9 +523,9 @@ class JobQueueTest {
     for (var path : CONTRACT.path("paths").properties()) {
       for (var operation : path.getValue().properties()) {
         JsonNode described = operation.getValue();
-        // The stream of all jobs never ends.
+        // The stream of all jobs never ends, and SwaggerUiIT submits a file, which has no example.
         if (!text(described, "/tags/0").matches("jobs|schedules")
-            || text(described, "/operationId").equals("followJobs")) {
+            || text(described, "/operationId").matches("followJobs|submitRawJob")) {
           continue;
         }
         String method = operation.getKey().toUpperCase(Locale.ROOT);
