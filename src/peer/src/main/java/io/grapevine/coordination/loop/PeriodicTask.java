@@ -81,6 +81,15 @@ public final class PeriodicTask implements AutoCloseable {
         });
   }
 
+  /**
+   * The pause after a query whose cost grows with the store: thirty times what it took, so that the
+   * task uses about 3 % of one connection, but at most a minute.
+   */
+  public static Duration pauseAfter(long tookNanos, Duration least) {
+    return Duration.ofNanos(
+        Math.clamp(30 * tookNanos, least.toNanos(), TimeUnit.MINUTES.toNanos(1)));
+  }
+
   /** The names of the tasks in this process whose thread has died, or that throw only errors. */
   public static List<String> broken() {
     return RUNNING.stream()

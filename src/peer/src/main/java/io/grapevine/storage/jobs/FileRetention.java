@@ -41,10 +41,6 @@ final class FileRetention implements AutoCloseable {
   private static final Duration MIN_KEPT = Duration.ofHours(1);
 
   private static final Duration MIN_INTERVAL = Duration.ofSeconds(5);
-  private static final Duration MAX_INTERVAL = Duration.ofMinutes(5);
-
-  /** The pause between passes, as a multiple of the time that the last count took. */
-  private static final int INTERVAL_FACTOR = 40;
 
   private static final int ROWS_PER_QUERY = 10_000;
   private static final int ROWS_PER_WRITE = 250;
@@ -89,8 +85,7 @@ final class FileRetention implements AutoCloseable {
     applyLimit(bytesByClient(accounts, it -> !it.isHeld() && !it.isDead()), false);
     applyLimit(bytesByClient(accounts, it -> !it.isHeld() && it.isDead()), true);
     StoreFailures.run(() -> database.blobs().deleteUnused(() -> !task.isClosed()));
-    return Duration.ofNanos(
-        Math.clamp(INTERVAL_FACTOR * took, MIN_INTERVAL.toNanos(), MAX_INTERVAL.toNanos()));
+    return PeriodicTask.pauseAfter(took, MIN_INTERVAL);
   }
 
   long storedBytes() {

@@ -1,7 +1,6 @@
 package io.grapevine.storage.jobs;
 
 import static io.grapevine.limits.Comparables.max;
-import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.StoredQueue;
@@ -34,10 +33,6 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 final class QueueCounts implements StoredQueue, AutoCloseable {
 
   private static final Duration MIN_INTERVAL = Duration.ofSeconds(1);
-  private static final Duration MAX_INTERVAL = Duration.ofMinutes(1);
-
-  /** The pause between counts, as a multiple of the time that the last one took. */
-  private static final int INTERVAL_FACTOR = 20;
 
   /** While a count takes less than this, operators get a fresh one. */
   private static final Duration QUICK = Duration.ofMillis(100);
@@ -115,7 +110,7 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
     synchronized (counting) {
       countTook = recount();
     }
-    return min(MAX_INTERVAL, max(MIN_INTERVAL, countTook.multipliedBy(INTERVAL_FACTOR)));
+    return PeriodicTask.pauseAfter(countTook.toNanos(), MIN_INTERVAL);
   }
 
   /** The jobs of each type, without its rules. Waits for the store. */
