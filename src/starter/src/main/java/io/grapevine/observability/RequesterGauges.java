@@ -41,10 +41,6 @@ import java.util.stream.Collectors;
  */
 public final class RequesterGauges implements PeriodicTask.Pass {
   private static final Duration MIN_INTERVAL = Duration.ofSeconds(2);
-  private static final Duration MAX_INTERVAL = Duration.ofMinutes(1);
-
-  /** The pause between passes, as a multiple of the time that reading the queues took. */
-  private static final int INTERVAL_FACTOR = 20;
 
   private static final int MAX_VERSIONS = 1_000;
 
@@ -84,14 +80,14 @@ public final class RequesterGauges implements PeriodicTask.Pass {
 
     long begin = System.nanoTime();
     Map<WorkType, Queues.State> all = queues.get();
-    long pause = INTERVAL_FACTOR * (System.nanoTime() - begin);
+    Duration pause = PeriodicTask.pauseAfter(System.nanoTime() - begin, MIN_INTERVAL);
     // A paused type among the others would silence their alerts.
     all.forEach(
         (type, it) ->
             addQueue(it.isPaused() ? meters.knownTypeTag(type) : meters.typeTag(type), it));
     meters.typeTags().forEach(type -> addQueue(type, Queues.State.EMPTY));
     ofQueues.publish();
-    return Duration.ofNanos(Math.clamp(pause, MIN_INTERVAL.toNanos(), MAX_INTERVAL.toNanos()));
+    return pause;
   }
 
   private void addQueue(String type, Queues.State queue) {
@@ -113,7 +109,9 @@ public final class RequesterGauges implements PeriodicTask.Pass {
       if (load != null) {
         String machine = meters.machineTag(said.peer(), nameOf(said));
         State state = failing.contains(said.peer()) ? State.FAILING : stateOf(said);
-        ofMachines.add(MACHINES, 1, machine, tag(state));
+        for (State each : State.values()) {
+          ofMachines.add(MACHINES, each == state ? 1 : 0, machine, tag(each));
+        }
         ofMachines.add(MACHINE_SLOTS, load.slots(), machine);
         ofMachines.add(MACHINE_RUNNING, load.running(), machine);
         said.workTypes().stream()

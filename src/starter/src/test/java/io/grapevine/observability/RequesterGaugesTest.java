@@ -82,6 +82,7 @@ class RequesterGaugesTest {
     assertThat(value("machine.running", "machine", "box-3")).isOne();
     assertThat(value("machines", "machine", "spot", "state", "ready")).isOne();
     assertThat(value("machines", "machine", "spot", "state", "failing")).isOne();
+    assertThat(value("machines", "machine", "box-3", "state", "failing")).isZero();
     assertThat(value("machine.versions", "machine", "spot", "code", "v1")).isOne();
 
     service.reset();
