@@ -40,6 +40,7 @@
     <maven.compiler.release/>
     <maven.compiler.source>${java.version}</maven.compiler.source>
     <maven.compiler.target>${java.version}</maven.compiler.target>
+    <awssdk.version>2.59.7</awssdk.version>
     <jmdns.version>3.6.5</jmdns.version>
     <standardwebhooks.version>1.3.0</standardwebhooks.version>
     <project.build.outputTimestamp>2026-11-23T00:00:00Z</project.build.outputTimestamp>

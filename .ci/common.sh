@@ -5,7 +5,7 @@ source .ci/steps.sh
 source .ci/tools.sh
 image=grapevine:ci
 logs=target
-# Go's own installer and install_helm use these folders. A Go from 1.21 on then fetches the release that go.mod names.
+# Go's own installer and .ci/tools.sh use these folders. A Go from 1.21 on then fetches the release that go.mod names.
 export PATH=$PATH:/usr/local/go/bin:$HOME/.local/bin GOTOOLCHAIN=auto
 
 is_root() { [ "$(id -u)" = 0 ]; }
@@ -51,7 +51,7 @@ select_java() {
   done
 }
 
-# Installs helm, these Debian packages and those that .ci/run needs. Any other system has to have Chromium or Chrome with its driver
+# Installs helm, SeaweedFS, these Debian packages and those that .ci/run needs. Any other system has to have Chromium or Chrome with its driver
 # already, and PostgreSQL or Docker.
 install_programs() {
   local packages=("$@")
@@ -70,8 +70,9 @@ install_programs() {
   has jq || packages+=(jq)
   has_postgres >/dev/null || packages+=(postgresql)
   if [ ${#packages[@]} -gt 0 ] && has apt-get; then
-    apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "${packages[@]}"
+    apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "${packages[@]}" || return
   fi
+  install_seaweedfs
 }
 
 # The tests of callbacks, of the web UI and of the set-up look for these libraries in target/python.

@@ -22,6 +22,14 @@ install_compose() { run_optional_tool compose; }
 
 install_helm() { has helm || run_optional_tool helm "$HOME/.local/bin"; }
 
+# SeaweedFS is the S3 server of the tests. Debian has no package of it, and GitHub's runners have conda in place of micromamba.
+install_seaweedfs() {
+  local installer folder=$HOME/.local/share/seaweedfs
+  if has weed || ! installer=$(command -v micromamba || command -v conda); then return 0; fi
+  "$installer" create -q -y -p "$folder" --override-channels -c conda-forge seaweedfs=4.18 &&
+    mkdir -p "$HOME/.local/bin" && ln -sf "$folder/bin/weed" "$HOME/.local/bin/weed"
+}
+
 # Prints the name of the image that stands in for Temurin's, and fails if the engine has none.
 local_java_image() { docker image inspect local/jdk:25 >/dev/null 2>&1 && echo local/jdk:25; }
 

@@ -1555,7 +1555,10 @@ paths:
       operationId: inviteMachine
       tags: [members]
       summary: Invite a machine to the network
-      description: This peer has to be an administrator, and to run when the new machine joins.
+      description: >-
+        This peer has to be an administrator, and to run when the new machine joins. In a cluster, any requester on the
+        same database can admit the machine. A cluster needs a configured outside address to invite, and a network with
+        only a shared key has no invitations.
       security: [{key: [admin]}]
       requestBody:
         content:
@@ -2917,7 +2920,7 @@ components:
 
     InvitationRequest:
       type: object
-      description: What the new machine may do. Send either types or member. A network with a shared key accepts only member.
+      description: What the new machine may do. Send either types or member.
       properties:
         types:
           type: [array, "null"]
@@ -2937,8 +2940,8 @@ components:
           maxLength: 64
           pattern: ^[a-z0-9]([a-z0-9.-]{0,62}[a-z0-9])?$
           description: >-
-            The name of a new pool, which has the form of a work type. It needs types. The invitation then admits any number
-            of workers, until the pool is removed.
+            The name of a pool, which has the form of a work type. It needs types. The invitation then admits any number
+            of workers, until the pool is removed. The same request returns it again, with the current addresses.
 
     MemberRights:
       type: object
@@ -2967,9 +2970,7 @@ components:
           description: The line.
         singleUse:
           type: boolean
-          description: >-
-            Whether the line works for one machine, for a day. False for a pool, and if the network's key comes from
-            a file; in that case the line is that key.
+          description: Whether the line works for one machine, for a day. False for a pool.
         warning:
           type: [string, "null"]
           description: What to correct first; null if nothing is wrong.

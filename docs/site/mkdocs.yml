@@ -87,6 +87,7 @@ nav:
           - guides/network-key.md
           - guides/monitoring.md
           - guides/maintenance.md
+          - guides/bucket.md
           - guides/sizing.md
   - Explanations:
       - explanation/protocol.md
@@ -120,6 +121,7 @@ nav:
       - develop/extending.md
       - develop/children.md
       - develop/files.md
+      - develop/clusters.md
       - develop/tests.md
       - develop/simulations.md
       - develop/benchmarks.md

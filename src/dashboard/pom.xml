@@ -29,6 +29,7 @@
         <exclusion><groupId>org.springframework.boot</groupId><artifactId>spring-boot-micrometer-tracing-opentelemetry</artifactId></exclusion>
         <exclusion><groupId>io.micrometer</groupId><artifactId>*</artifactId></exclusion>
         <exclusion><groupId>io.opentelemetry</groupId><artifactId>*</artifactId></exclusion>
+        <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>*</artifactId></exclusion>
         <exclusion><groupId>org.jmdns</groupId><artifactId>*</artifactId></exclusion>
       </exclusions>
     </dependency>

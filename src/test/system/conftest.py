@@ -45,6 +45,7 @@ def pytest_addoption(parser):
     add("--helm", type=shlex.split, metavar="OPTIONS", help="options for helm, such as the image; may be empty")
     add("--rate", type=float, default=5, help="jobs per second (default: %(default)s)")
     add("--postgres-image", default="postgres:17", help="default: %(default)s")
+    add("--seaweedfs-image", default="chrislusf/seaweedfs:4.18", help="default: %(default)s")
     add("--tasks-image", help="the image of docs/examples/python-worker")
     add("--keep", action="store_true", help="do not delete the namespace")
 

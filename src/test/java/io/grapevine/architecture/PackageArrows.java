@@ -305,6 +305,7 @@ class PackageArrows {
           "com.zaxxer.hikari",
           "org.sqlite",
           "org.postgresql",
+          "software.amazon.awssdk",
           "com.fasterxml.jackson",
           "tools.jackson",
           SPRING_UTILITIES,
@@ -419,7 +420,8 @@ class PackageArrows {
       }
     }
     for (String other : others) {
-      boolean outside = Stream.of("org.", "com.", "tools.", "javax.").anyMatch(other::startsWith);
+      boolean outside =
+          Stream.of("org.", "com.", "tools.", "javax.", "software.").anyMatch(other::startsWith);
       allowed.add(outside ? other + ".." : other.equals(WORK) ? WORK : named(other));
     }
     return classes()

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
@@ -14,6 +15,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -82,6 +84,34 @@ class JobPageIT extends PageFixture {
 
     peer("playground").close();
     PEERS.remove("playground");
+  }
+
+  @Test
+  void clusterInvitesWorkersAndOffersNoRemovalOfItsOwnPeers() {
+    String secret = "--grapevine.network.secret-file=" + data("secret");
+    start(
+        "pod-a",
+        0,
+        "requester",
+        secret,
+        "--grapevine.network.outside-addresses=/dns/localhost/tcp/1");
+    var address = peer("pod-a").getBean(Peer.class).addresses().getFirst();
+    start("pod-b", 0, "worker", secret, "--grapevine.network.bootstrap=" + address);
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> !peer("pod-a").getBean(PeerNames.class).bearers("pod-b").isEmpty());
+    browser.open(page("pod-a") + "#/add");
+
+    browser.see("pod-b connected administrator");
+    assertThat(browser.text()).doesNotContain("Remove");
+    browser.fill("Work types", "embed");
+    browser.click("Invite a worker");
+    browser.see("when it asks: grapevine-");
+
+    for (String pod : List.of("pod-a", "pod-b")) {
+      peer(pod).close();
+      PEERS.remove(pod);
+    }
   }
 
   @Test

@@ -4,15 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.grapevine.libp2p.pnet.PreSharedKey;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -38,7 +37,7 @@ class ContainerIT {
   private static final int HTTP = 8080;
   private static final JsonMapper JSON = new JsonMapper();
 
-  private static final String NETWORK_KEY = PreSharedKey.generate(new SecureRandom()).toFileText();
+  private static final String NETWORK_SECRET = UUID.randomUUID().toString();
 
   private final Network network = Network.newNetwork();
   private final GenericContainer<?> requester = peer("requester");
@@ -53,8 +52,8 @@ class ContainerIT {
         .withEnv("GRAPEVINE_ROLES", role)
         .withEnv("GRAPEVINE_NETWORK_BOOTSTRAP", "/dns4/peers/tcp/4001")
         .withEnv("GRAPEVINE_NETWORK_MDNS", "false")
-        .withEnv("GRAPEVINE_NETWORK_KEYFILE", "/grapevine/network/swarm.key")
-        .withCopyToContainer(Transferable.of(NETWORK_KEY, 0444), "/grapevine/network/swarm.key")
+        .withEnv("GRAPEVINE_NETWORK_SECRETFILE", "/grapevine/network/secret")
+        .withCopyToContainer(Transferable.of(NETWORK_SECRET, 0444), "/grapevine/network/secret")
         .withEnv("GRAPEVINE_ACCESS_OPEN", "true")
         .withExposedPorts(HTTP)
         .waitingFor(

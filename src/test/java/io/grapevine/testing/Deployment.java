@@ -28,7 +28,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Whole peers in this process, on loopback, with a common network key as the Helm chart has. */
+/** Whole peers in this process, on loopback, with a common secret as the Helm chart has. */
 public final class Deployment implements AutoCloseable {
   public static final Duration PATIENCE = Duration.ofSeconds(90);
 
@@ -70,7 +70,7 @@ public final class Deployment implements AutoCloseable {
                 "--grapevine.identity.key-file=" + data.resolve(name).resolve("peer.key"),
                 "--grapevine.access.key-file=" + data.resolve(name).resolve("access.key"),
                 "--grapevine.jobs.drain-limit=1s",
-                "--grapevine.network.key-file=" + data.resolve("swarm.key"),
+                "--grapevine.network.secret-file=" + data.resolve("secret"),
                 "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
                 "--grapevine.network.mdns=false",
                 "--grapevine.network.port-mapping=false",

@@ -10,7 +10,6 @@ import { action, age, copyable, heading, machine, problem } from './parts.js';
 
 export async function show({ element, signal, may }) {
   const invitation = h('div');
-  let hasList = false;
   const members = h('div', { class: 'members scroll' });
   render(element, heading('Add a machine'));
   element.append(invitation, members);
@@ -23,7 +22,7 @@ export async function show({ element, signal, may }) {
       h('p', { class: 'quiet' }, 'It does the tasks of that Python file. For the built-in work types, run ', h('code', null, 'grapevine serve --join'), ' instead.'),
       h('p', null, 'Paste this invitation when it asks:'),
       copyable(line),
-      h('p', { class: 'quiet' }, singleUse ? 'Keep it secret. It works for one machine, for a day, while this peer runs.'
+      h('p', { class: 'quiet' }, singleUse ? 'Keep it secret. It works for one machine, for a day.'
         : 'Keep it secret: each machine that has it can join.'),
       h('p', { class: 'actions' }, action('Invite another machine', () => render(invitation, offer()), { class: 'button quiet' })));
   };
@@ -32,11 +31,10 @@ export async function show({ element, signal, may }) {
       const { items, pools, privateNetwork } = await get('network/members', {}, signal);
       // A network without a list of members has no administrators.
       const administrators = items.filter(member => member.administrator);
-      hasList = administrators.length > 0;
       const isHere = !administrators.length || administrators.some(member => member.self);
       if (!invitation.hasChildNodes()) {
-        render(invitation, isDashboard ? remoteWorker(invitation, !hasList && items.some(member => member.self))
-          : !privateNetwork ? firstSteps() : isHere ? offer() : elsewhere(administrators));
+        render(invitation, isDashboard ? remoteWorker(invitation)
+          : !administrators.length ? firstSteps() : isHere ? offer() : elsewhere(administrators));
       }
       const mayRemove = privateNetwork && isHere && may('admin');
       render(members, h('h2', null, 'Members'), table(items, mayRemove, read),
@@ -50,9 +48,8 @@ export async function show({ element, signal, may }) {
   const offer = () => (may('admin')
     ? [
       h('p', null, 'An invitation is one line. The new machine needs it once, and must reach this one.'),
-      hasList && workerForm('Invite a worker', invited),
-      h('p', null, hasList ? 'A full member may read and run every job, so invite only a machine that you trust as one.'
-        : 'This network has a shared key, so an invitation cannot name work types.'),
+      workerForm('Invite a worker', invited),
+      h('p', null, 'A full member may read and run every job, so invite only a machine that you trust as one.'),
       h('p', { class: 'actions' }, action('Invite a full member', async () => invited(await invite({ member: true })), { class: 'button quiet' })),
     ]
     : h('p', { class: 'note warn' }, 'Your key does not let you invite machines. Ask for one with the right admin.'));
@@ -85,8 +82,8 @@ function workerForm(text, invited) {
     }, { class: 'button' })));
 }
 
-/** A remote worker of an application joins by a setting. The instances are listed as members only if they have a shared key. */
-function remoteWorker(element, hasSharedKey) {
+/** A remote worker of an application joins by a setting. */
+function remoteWorker(element) {
   const invited = ({ line, singleUse, warning }) => {
     render(element,
       warning && h('p', { class: 'note warn' }, warning),
@@ -96,12 +93,7 @@ function remoteWorker(element, hasSharedKey) {
       h('p', { class: 'quiet' }, singleUse ? 'Keep it secret. It works for one worker, for a day.' : 'Keep it secret: each machine that has it can join.',
         ' A worker needs a fixed port in grapevine.network.listen of this application.'));
   };
-  return hasSharedKey
-    ? [
-      h('p', null, 'This network has a shared key, so a worker gets the types in grapevine.jobs.remote-types.'),
-      h('p', { class: 'actions' }, action('Invite a remote worker', async () => invited(await invite({ member: true })), { class: 'button' })),
-    ]
-    : workerForm('Invite a remote worker', invited);
+  return workerForm('Invite a remote worker', invited);
 }
 
 function elsewhere(administrators) {
@@ -109,10 +101,10 @@ function elsewhere(administrators) {
   return h('p', { class: 'note' }, `Only an administrator can invite and remove machines. Open this page on ${names}.`);
 }
 
-/** A network without a key has no invitations. */
+/** A network without a list of members has no invitations. */
 function firstSteps() {
   return [
-    h('p', null, 'This network has no key, and so no invitations: it runs on one machine for trying things out, or is open to all.'),
+    h('p', null, 'This network has no list of members, and so no invitations: it runs on one machine for trying things out, is open to all, or has a shared key.'),
     h('p', null, 'To begin a private network, stop this peer, and start one with the default settings:'),
     copyable('grapevine serve'),
     h('p', null, 'Then run ', h('code', null, 'grapevine invite TYPE'), ' in another terminal, and ', h('code', null, 'grapevine work tasks.py --join'), ' on the new machine.'),
@@ -151,7 +143,7 @@ function table(members, mayRemove, changed) {
       h('td', null, member.self ? 'this one' : member.connected ? 'connected' : 'not connected'),
       h('td', null, role(member)),
       h('td', null, member.lastSeen && !member.self ? age(member.lastSeen) : ''),
-      h('td', { class: 'end' }, !member.self && !member.pool && mayRemove
+      h('td', { class: 'end' }, !member.self && member.invitedBy && mayRemove
         && action('Remove', async () => {
           await remove(member.peerId, peerName(member.name, member.peerId));
           await changed();

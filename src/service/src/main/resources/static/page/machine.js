@@ -42,7 +42,7 @@ export async function show({ element, id, signal, may }) {
         jobHeads(),
         h('ul', { class: 'rows short' }, seen.jobs.map(job => h('li', { 'data-key': job.id }, jobRow(job)))),
       ],
-      known && !known.self && may('admin') && seen.isMember && h('p', { class: 'actions' },
+      known && !known.self && may('admin') && seen.isInvited && h('p', { class: 'actions' },
         action('Remove from the network', () => remove(id, peerName(known.name, id)), { class: 'button quiet danger' })));
   };
   const read = paced(async () => {
@@ -56,7 +56,7 @@ export async function show({ element, id, signal, may }) {
         jobs: jobs.items,
         totals: totals.items,
         connections: connected.connections,
-        isMember: members.items.some(member => member.peerId === id && !member.pool),
+        isInvited: members.items.some(member => member.peerId === id && member.invitedBy),
       };
       draw();
     } catch {

@@ -368,9 +368,9 @@ class PostgresReplicasIT {
 
   @Test
   void peerOfAnotherNetworkIsRefusedAndKeepsNoOtherPeerOut() {
-    String otherKey = "--grapevine.network.key-file=" + data.resolve("other.key");
+    String otherSecret = "--grapevine.network.secret-file=" + data.resolve("other-secret");
 
-    assertThatThrownBy(() -> start("stranger", otherKey))
+    assertThatThrownBy(() -> start("stranger", otherSecret))
         .hasStackTraceContaining("which is in another network");
 
     start("c", "--grapevine.roles=requester");

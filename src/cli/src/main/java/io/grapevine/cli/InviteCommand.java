@@ -60,11 +60,9 @@ final class InviteCommand implements Callable<Integer> {
     terminal.note("On the other machine, add --join to grapevine work or serve, and paste this:");
     terminal.print(line);
     terminal.note(
-        response.path("singleUse").asBoolean(false)
-            ? "It works for one machine, for a day, while this peer runs. Keep it secret."
-            : pool != null
-                ? "It works for any number of machines, until you remove the pool. Keep it secret."
-                : "It works for any number of machines. Keep it secret: it is the key.");
+        pool == null
+            ? "It works for one machine, for a day. Keep it secret."
+            : "It works for any number of machines, until you remove the pool. Keep it secret.");
     if (!member) {
       terminal.note(describeChildren(children));
     }
@@ -74,9 +72,9 @@ final class InviteCommand implements Callable<Integer> {
         .ifPresent(warning -> terminal.note("Warning: " + warning));
     if (addresses.stream().allMatch(InviteCommand::isPrivate)) {
       terminal.note(
-          "This machine has only private addresses. To invite a machine over the internet, start"
-              + " this peer with --grapevine.network.port-mapping=true, which asks the router to"
-              + " forward a port by UPnP.");
+          "The invitation has only private addresses. To invite a machine over the internet, give"
+              + " this peer a public one in grapevine.network.outside-addresses. At home,"
+              + " --grapevine.network.port-mapping=true asks the router for one by UPnP.");
     }
     return ExitCode.OK;
   }

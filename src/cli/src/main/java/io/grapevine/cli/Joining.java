@@ -52,8 +52,8 @@ record Joining(Terminal terminal, Settings settings) {
     if (line.isBlank() && hasJoined) {
       return;
     }
-    Invitation invitation = Invitation.parse(line);
-    if (!JoinClient.hasRedeemed(invitation, identity.peerId(), file)) {
+    Invitation invitation = Invitation.parse(line).at(settings.bootstrap());
+    if (!JoinClient.rejoin(invitation, identity.peerId(), file)) {
       redeem(invitation, identity, file);
     }
   }

@@ -1,6 +1,9 @@
 package io.grapevine.cli;
 
+import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.multiformats.Multiaddr;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -25,6 +28,16 @@ record Settings(Terminal terminal, List<String> arguments) {
 
   Path accessKeyFile() {
     return terminal.folder().resolve(find("grapevine.access.key-file").orElse("data/access.key"));
+  }
+
+  List<Multiaddr> bootstrap() throws MalformedException {
+    List<Multiaddr> addresses = new ArrayList<>();
+    for (String text : find("grapevine.network.bootstrap").orElse("").split(",", -1)) {
+      if (!text.isBlank()) {
+        addresses.add(Multiaddr.parse(text.strip()));
+      }
+    }
+    return addresses;
   }
 
   /** Adds a setting, unless the user has chosen its value. */

@@ -594,7 +594,7 @@ class ClientCommandsTest {
             PreSharedKey.generate(new SecureRandom()),
             Peers.SELF,
             List.of(Multiaddr.parse(host + "/tcp/4001")),
-            null)
+            new Invitation.Ticket(Digest.of(new byte[1]), Digest.of(new byte[2]), false))
         .toLine();
   }
 

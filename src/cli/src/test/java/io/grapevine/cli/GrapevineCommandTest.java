@@ -2,22 +2,29 @@ package io.grapevine.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.machine.AddressFile;
 import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.job.data.Digest;
+import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.membership.Invitation;
 import io.grapevine.membership.MemberList;
 import io.grapevine.membership.Rights;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
+import io.grapevine.testing.NoArchive;
+import io.grapevine.testing.Ports;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,10 +37,16 @@ class GrapevineCommandTest {
   private final KeyPair inviter = KeyPair.generate(random);
   private final Path keyFile;
   private final FakeTerminal user;
+  private final List<Host> hosts = new ArrayList<>();
 
   GrapevineCommandTest(@TempDir Path home) {
     user = new FakeTerminal(home);
     keyFile = home.resolve("data/peer.key");
+  }
+
+  @AfterEach
+  void stop() {
+    hosts.forEach(Host::close);
   }
 
   @Test
@@ -97,7 +110,7 @@ class GrapevineCommandTest {
   void joinReadsStdinAndNeedsAnInvitationOnlyTheFirstTime() throws Exception {
     assertThat(user.run("serve", "--join")).isOne();
 
-    user.input = new Invitation(key, inviter.peerId(), List.of(), null, "9.1.0").toLine();
+    user.input = invitation(Rights.FULL).toLine();
     assertThat(user.run("serve", "--join")).isZero();
     assertThat(user.err()).contains("inviting machine has Grapevine 9.1.0");
     assertThat(
@@ -137,6 +150,20 @@ class GrapevineCommandTest {
   }
 
   @Test
+  void joinWithAnOutdatedAddressSucceedsOnlyWithABootstrapAddress() throws Exception {
+    Invitation current = invitation(Rights.parse("gpus,embed"));
+    Multiaddr former = Multiaddr.parse("/ip4/127.0.0.1/tcp/" + Ports.reserve());
+    user.environment.put("GRAPEVINE_INVITATION", current.at(List.of(former)).toLine());
+
+    assertThat(user.run("serve", "--join")).isOne();
+    assertThat(user.err()).doesNotContain("has joined");
+
+    String bootstrap = "--grapevine.network.bootstrap=" + current.addresses().getFirst();
+    assertThat(user.run("serve", "--join", bootstrap)).isZero();
+    assertThat(user.err()).contains("has joined");
+  }
+
+  @Test
   void joinIsRefusedWhileThePeerRuns() throws Exception {
     try (var _ = AddressFile.publish(keyFile, "http://127.0.0.1:1", null)) {
       assertThat(user.run("serve", "--join")).isOne();
@@ -159,8 +186,8 @@ class GrapevineCommandTest {
   }
 
   @Test
-  void workIsOnlyAWorkerOnceItHasJoined() {
-    user.input = new Invitation(key, inviter.peerId(), List.of(), null, "9.1.0").toLine();
+  void workIsOnlyAWorkerOnceItHasJoined() throws Exception {
+    user.input = invitation(Rights.FULL).toLine();
 
     user.run("work", "--type", "zip", "--join", "--", "gzip");
     user.run("work", "--type", "zip", "--", "gzip");
@@ -209,6 +236,24 @@ class GrapevineCommandTest {
     assertThat(Files.readAllLines(file))
         .containsOnlyOnce("*.csv", "*.key")
         .doesNotContain("/.gitignore");
+  }
+
+  /** Starts an inviter that claims to have version 9.1.0. */
+  private Invitation invitation(Rights rights) throws Exception {
+    MembershipFile file = new MembershipFile(user.folder.resolve("inviter.keys"));
+    file.create(key, MemberList.found(inviter, Digest.of(new byte[0])));
+    Membership membership = Membership.load(inviter, file, InstantSource.system());
+    Host host =
+        Host.builder()
+            .keyPair(inviter)
+            .listenAddresses(List.of(Multiaddr.parse("/ip4/127.0.0.1/tcp/0")))
+            .network(membership)
+            .build();
+    hosts.add(host);
+    host.start();
+    membership.serve(host, new PeerNames(host.peerId(), "inviter", new NoArchive()));
+    return new Invitation(
+        key, host.peerId(), host.addresses(), membership.invite(rights).ticket(), "9.1.0");
   }
 
   private int join(Digest network, Digest secret) {

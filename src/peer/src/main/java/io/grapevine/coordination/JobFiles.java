@@ -21,6 +21,11 @@ public interface JobFiles {
   /** Those of at most a thousand blobs that a job still has. */
   Set<Digest> keptBy(JobId job, List<Digest> digests);
 
+  /**
+   * False while files can be neither stored nor read, because their bucket is down. Never waits.
+   */
+  boolean isAvailable();
+
   /** Whether retention has taken any of these blobs from a job. */
   default boolean isAnyGone(JobId job, Stream<Blob> blobs) {
     return blobs

@@ -64,4 +64,9 @@ public interface NetworkEvents {
   default boolean canStore(long bytes) {
     return true;
   }
+
+  /** See {@link JobFiles#isAvailable}. */
+  default boolean canStoreFiles() {
+    return true;
+  }
 }

@@ -21,6 +21,7 @@ import java.io.UncheckedIOException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -78,9 +79,14 @@ final class FileServer {
    *
    * @param whileWaiting present for the payload of a held job. That waits for the transfer ahead of
    *     it, which is needed sooner, and runs this now and then
+   * @param unreadable is told if this peer cannot read a blob during a transfer
    */
-  Ticket share(PeerId peer, Content content, @Nullable Runnable whileWaiting) {
-    Ticket ticket = new Ticket(peer, content, whileWaiting);
+  Ticket share(
+      PeerId peer,
+      Content content,
+      @Nullable Runnable whileWaiting,
+      Consumer<IOException> unreadable) {
+    Ticket ticket = new Ticket(peer, content, whileWaiting, unreadable);
     tickets.put(ticket.number, ticket);
     return ticket;
   }
@@ -131,7 +137,7 @@ final class FileServer {
       for (Bytes blob : blobs) {
         for (long position = 0; position < blob.size(); ) {
           var _ = find(ticket.number, ticket.peer);
-          byte[] piece = blob.pieceAt(position);
+          byte[] piece = ticket.read(blob, position);
           out.write(piece);
           context.observer().fileBytesMoved(piece.length, true);
           position += piece.length;
@@ -152,11 +158,17 @@ final class FileServer {
     private final PeerId peer;
     private final Content content;
     private final @Nullable Runnable whileWaiting;
+    private final Consumer<IOException> unreadable;
 
-    private Ticket(PeerId peer, Content content, @Nullable Runnable whileWaiting) {
+    private Ticket(
+        PeerId peer,
+        Content content,
+        @Nullable Runnable whileWaiting,
+        Consumer<IOException> unreadable) {
       this.peer = peer;
       this.content = content;
       this.whileWaiting = whileWaiting;
+      this.unreadable = unreadable;
     }
 
     /**
@@ -164,20 +176,40 @@ final class FileServer {
      * another thread.
      */
     void pack(Consumer<Bytes> send, Consumer<IOException> fail) {
-      if (peer.equals(context.host().peerId())) {
-        send.accept(Blob.EMPTY.bytes());
-        return;
-      }
       Thread.ofVirtual()
           .name("grapevine-manifest")
           .start(
               () -> {
                 try {
-                  send.accept(Bytes.wrap(PackedContent.pack(content, WorkStream.MAX_CONTENT)));
-                } catch (UncheckedIOException unreadable) {
-                  fail.accept(requireNonNull(unreadable.getCause()));
+                  send.accept(manifest());
+                } catch (UncheckedIOException failed) {
+                  fail.accept(requireNonNull(failed.getCause()));
                 }
               });
+    }
+
+    /**
+     * The own worker reads from the store, so a read is tried before that could cost an attempt.
+     */
+    private Bytes manifest() {
+      if (peer.equals(context.host().peerId())) {
+        // Small blobs are not in the bucket, so the largest one is tried.
+        content
+            .blobs()
+            .max(Comparator.comparingLong(Blob::size))
+            .ifPresent(blob -> blob.bytes().slice(0, 1).array());
+        return Blob.EMPTY.bytes();
+      }
+      return Bytes.wrap(PackedContent.pack(content, WorkStream.MAX_CONTENT));
+    }
+
+    private byte[] read(Bytes blob, long position) throws IOException {
+      try {
+        return blob.pieceAt(position);
+      } catch (IOException failed) {
+        unreadable.accept(failed);
+        throw failed;
+      }
     }
 
     /** The bytes that a request asks for, in its order. */

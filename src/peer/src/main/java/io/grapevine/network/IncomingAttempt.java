@@ -362,7 +362,7 @@ final class IncomingAttempt implements WorkStream.Receiver {
 
   private synchronized void share(WorkerEffect.SendResult done) {
     if (!isOver) {
-      ticket = owner.files.share(requester, done.result(), null);
+      ticket = owner.files.share(requester, done.result(), null, _ -> {});
       long number = ticket.number;
       ticket.pack(
           manifest -> send(done, number, manifest),

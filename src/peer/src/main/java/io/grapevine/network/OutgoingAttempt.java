@@ -195,7 +195,9 @@ final class OutgoingAttempt implements WorkStream.Receiver {
           new WorkMessage.Payload(content.mediaType(), content.size(), 0, trace), content.bytes());
     } else if (ticket == null && !over) {
       Runnable heartbeat = () -> channel().heartbeat(award.lease().dividedBy(LEASE_PARTS));
-      ticket = owner.files.share(award.worker(), content, award.mayWait() ? heartbeat : null);
+      ticket =
+          owner.files.share(
+              award.worker(), content, award.mayWait() ? heartbeat : null, this::payloadUnreadable);
       long number = ticket.number;
       ticket.pack(
           manifest ->
@@ -211,9 +213,19 @@ final class OutgoingAttempt implements WorkStream.Receiver {
     sendPayloadIfDue();
   }
 
+  /**
+   * The worker cannot have begun without its payload, so an outage of the store costs no attempt.
+   * If the payload is damaged, the scheduler sees that and ends the job.
+   */
   private synchronized void payloadUnreadable(IOException failure) {
-    isRepeated = true;
-    channel().fail(failure);
+    if (!over) {
+      Failure outage =
+          Failure.transientFailure(
+              FailureCode.INTERNAL,
+              "The requester cannot read the payload: " + describe(failure) + ".");
+      report(new AttemptEvent.WorkFailed(award.attempt(), outage, false, Duration.ZERO));
+      abandon(AttemptEnd.NOT_BEGUN);
+    }
   }
 
   /** Tells the worker that its result is stored. */
@@ -506,6 +518,12 @@ final class OutgoingAttempt implements WorkStream.Receiver {
 
     @Override
     public void fetched(Content content) throws IOException {
+      if (content.hasBlobs() && !context.events().canStoreFiles()) {
+        // Unlike a full disk, an outage is not the tree's fault, and so never fails it.
+        channel().abort(new WorkMessage.Reset());
+        reportLast(new AttemptEvent.ResultAnnounced(award.attempt(), false, false));
+        return;
+      }
       if (!context.events().canStore(content.inlineSize())) {
         throw new DiskFullException(content.inlineSize(), null);
       }

@@ -33,22 +33,16 @@ import org.jspecify.annotations.Nullable;
 public final class PeerPermissions implements AutoCloseable {
   private final PeerId self;
   private final NetworkMembers members;
-  private final Set<WorkType> remoteTypes;
   private final @Nullable PeriodicTask poll;
   private volatile Set<PeerId> instances = Set.of();
 
   /**
-   * @param remoteTypes for a peer without a lease whose membership names no types
    * @param store reads the peers with a lease; null if a lease does not matter
    */
   public PeerPermissions(
-      PeerId self,
-      NetworkMembers members,
-      Set<WorkType> remoteTypes,
-      @Nullable Supplier<List<PeerId>> store) {
+      PeerId self, NetworkMembers members, @Nullable Supplier<List<PeerId>> store) {
     this.self = self;
     this.members = members;
-    this.remoteTypes = Set.copyOf(remoteTypes);
     if (store == null) {
       poll = null;
     } else {
@@ -75,10 +69,7 @@ public final class PeerPermissions implements AutoCloseable {
 
   public boolean mayDo(PeerId worker, WorkType type) {
     return !isRestricted(worker)
-        || members
-            .rightsOf(worker)
-            .filter(it -> it.isFull() ? remoteTypes.contains(type) : it.allows(type))
-            .isPresent();
+        || members.rightsOf(worker).filter(it -> !it.isFull() && it.allows(type)).isPresent();
   }
 
   /** Says why a worker may not return children, and how to allow that; empty if it may. */
@@ -88,9 +79,7 @@ public final class PeerPermissions implements AutoCloseable {
     }
     Rights rights = members.rightsOf(worker).filter(it -> !it.isFull()).orElse(null);
     if (rights == null) {
-      return Optional.of(
-          "only an invitation for some types lets a remote worker return children. Use invitations"
-              + " in place of a shared key.");
+      return Optional.of("its worker has no lease in the store, and no invitation.");
     }
     if (rights.mayReturnChildren()) {
       return Optional.empty();
@@ -127,7 +116,7 @@ public final class PeerPermissions implements AutoCloseable {
   /** Says why a worker does not get a type. */
   String objectionTo(PeerId worker) {
     return members.rightsOf(worker).filter(Rights::isFull).isPresent()
-        ? "it has no lease in the store, and the type is not in grapevine.jobs.remote-types"
+        ? "it has no lease in the store"
         : "it was not invited for this type, which an administrator can change with grapevine"
             + " allow";
   }

@@ -85,7 +85,7 @@ class HostileWorkerTest {
         MemberList.found(key, nonce)
             .admit(key, hostile.id(), new Rights(List.of(OWN), "", false), nonce));
     membership = Membership.load(key, file, InstantSource.system());
-    permissions = new PeerPermissions(key.peerId(), membership, Set.of(), null);
+    permissions = new PeerPermissions(key.peerId(), membership, null);
     context =
         new NetworkContext(
             new PeerNetwork(victim.host(), new DirectGossip(), Optional.empty()),

@@ -22,7 +22,7 @@ import java.util.Set;
 public interface Networks {
   Membership OPEN = Membership.unlisted(KeyPair.fromSeed(new byte[32]), List.of());
   PeerPermissions NO_RESTRICTIONS =
-      new PeerPermissions(KeyPair.fromSeed(new byte[32]).peerId(), OPEN, Set.of(), null);
+      new PeerPermissions(KeyPair.fromSeed(new byte[32]).peerId(), OPEN, null);
 
   /** On the own stack. */
   Networks OWN = () -> own(KeyPair.generate(new SecureRandom()));

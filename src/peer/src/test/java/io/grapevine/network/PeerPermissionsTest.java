@@ -8,29 +8,25 @@ import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
 class PeerPermissionsTest {
   @Test
-  void instanceWhoseLeaseHasEndedGetsOnlyTheListedTypes() {
+  void instanceWhoseLeaseHasEndedGetsNoType() {
     PeerId peer = PeerId.ofPublicKey(new byte[] {1});
-    WorkType listed = new WorkType("render");
-    WorkType unlisted = new WorkType("bill");
+    WorkType type = new WorkType("bill");
     List<PeerId> leases = new CopyOnWriteArrayList<>(List.of(peer));
     try (PeerPermissions permissions =
-        new PeerPermissions(
-            KeyPair.fromSeed(new byte[32]).peerId(), Networks.OPEN, Set.of(listed), () -> leases)) {
-      assertThat(permissions.mayDo(peer, unlisted)).isTrue();
+        new PeerPermissions(KeyPair.fromSeed(new byte[32]).peerId(), Networks.OPEN, () -> leases)) {
+      assertThat(permissions.mayDo(peer, type)).isTrue();
       assertThat(permissions.objectionToChildrenOf(peer)).isEmpty();
 
       leases.clear();
 
       await().atMost(Duration.ofMinutes(1)).until(() -> permissions.isRestricted(peer));
-      assertThat(permissions.mayDo(peer, unlisted)).isFalse();
-      assertThat(permissions.mayDo(peer, listed)).isTrue();
-      assertThat(permissions.objectionToChildrenOf(peer).orElse("")).contains("shared key");
+      assertThat(permissions.mayDo(peer, type)).isFalse();
+      assertThat(permissions.objectionToChildrenOf(peer).orElse("")).contains("no lease");
     }
   }
 }

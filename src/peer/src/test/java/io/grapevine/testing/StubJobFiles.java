@@ -15,6 +15,11 @@ import java.util.stream.Stream;
  */
 public interface StubJobFiles extends JobFiles {
   @Override
+  default boolean isAvailable() {
+    return true;
+  }
+
+  @Override
   default Optional<Content> ofJob(JobId job, Digest digest) {
     return Optional.empty();
   }

@@ -16,22 +16,16 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * An invitation to the private network, as one line to copy. It is as secret as a password.
  *
  * @param inviter who is dialled first
  * @param addresses of the inviter, without its id, at most {@value #MAX_ADDRESSES}
- * @param ticket null if the network has no list of members, so that the key is enough
  * @param version of Grapevine at the inviter
  */
 public record Invitation(
-    PreSharedKey key,
-    PeerId inviter,
-    List<Multiaddr> addresses,
-    @Nullable Ticket ticket,
-    String version) {
+    PreSharedKey key, PeerId inviter, List<Multiaddr> addresses, Ticket ticket, String version) {
 
   /**
    * What a newcomer redeems at the inviter for a place on the list of members.
@@ -59,8 +53,7 @@ public record Invitation(
   /** The prefix of every encoded invitation. */
   public static final String PREFIX = "grapevine-";
 
-  private static final byte KEY_ONLY = 1;
-  private static final byte WITH_TICKET = 2;
+  private static final byte FOR_MACHINE = 2;
   private static final byte FOR_POOL = 3;
   private static final int CHECKSUM_BYTES = 4;
 
@@ -70,8 +63,7 @@ public record Invitation(
   }
 
   /** An invitation by this version of Grapevine. */
-  public Invitation(
-      PreSharedKey key, PeerId inviter, List<Multiaddr> addresses, @Nullable Ticket ticket) {
+  public Invitation(PreSharedKey key, PeerId inviter, List<Multiaddr> addresses, Ticket ticket) {
     this(key, inviter, addresses, ticket, Version.CURRENT);
   }
 
@@ -82,17 +74,21 @@ public record Invitation(
   public String toLine() {
     ByteArrayOutputStream content = new ByteArrayOutputStream();
     write(content, version.getBytes(US_ASCII));
-    content.write(ticket == null ? KEY_ONLY : ticket.isPool() ? FOR_POOL : WITH_TICKET);
+    content.write(ticket.isPool() ? FOR_POOL : FOR_MACHINE);
     content.writeBytes(key.toBytes());
-    if (ticket != null) {
-      content.writeBytes(ticket.network().toBytes());
-      content.writeBytes(ticket.secret().toBytes());
-    }
+    content.writeBytes(ticket.network().toBytes());
+    content.writeBytes(ticket.secret().toBytes());
     write(content, inviter.toBytes());
     addresses.forEach(address -> write(content, address.toBytes()));
     byte[] bytes = content.toByteArray();
     content.writeBytes(checksum(bytes));
     return PREFIX + Base64.getUrlEncoder().withoutPadding().encodeToString(content.toByteArray());
+  }
+
+  /** The same invitation with other addresses of the inviter, unless there are none. */
+  public Invitation at(List<Multiaddr> others) {
+    List<Multiaddr> bare = others.stream().map(Multiaddr::withoutPeer).toList();
+    return bare.isEmpty() ? this : new Invitation(key, inviter, bare, ticket, version);
   }
 
   /**
@@ -145,18 +141,14 @@ public record Invitation(
       throw broken();
     }
     byte form = content.get();
-    if (form != KEY_ONLY && form != WITH_TICKET && form != FOR_POOL) {
+    if (form != FOR_MACHINE && form != FOR_POOL) {
       throw new MalformedException(
           "The invitation comes from Grapevine %s, and this machine has %s. Install the same version on both."
               .formatted(version, Version.CURRENT));
     }
     PreSharedKey key = PreSharedKey.of(Statement.next(content, PreSharedKey.BYTES));
-    Ticket ticket = null;
-    if (form != KEY_ONLY) {
-      Digest network = Statement.digest(content);
-      Digest secret = Statement.digest(content);
-      ticket = new Ticket(network, secret, form == FOR_POOL);
-    }
+    Ticket ticket =
+        new Ticket(Statement.digest(content), Statement.digest(content), form == FOR_POOL);
     PeerId inviter = PeerId.decode(next(content));
     List<Multiaddr> addresses = new ArrayList<>();
     while (content.hasRemaining()) {

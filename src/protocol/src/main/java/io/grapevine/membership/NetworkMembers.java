@@ -19,6 +19,11 @@ public interface NetworkMembers {
    */
   Set<PeerId> members();
 
+  /**
+   * False for a peer that has a shared key or secret, and so can neither be invited nor removed.
+   */
+  boolean needsInvitation(PeerId peer);
+
   /** How often each peer was removed, also one that is a member again. Empty without a list. */
   Map<PeerId, Integer> removalCounts();
 
@@ -29,10 +34,10 @@ public interface NetworkMembers {
   Optional<PeerId> inviterOf(PeerId member);
 
   /**
-   * An invitation for one machine, valid for a day, or for a new pool. In a network whose key comes
-   * from a file it holds only that key, and works for any number of machines.
+   * An invitation for one machine, valid for a day, or for a pool. That of a pool can be made
+   * again, and then has the current addresses.
    *
-   * @throws MembershipException if this peer has no private network, or is no administrator
+   * @throws MembershipException if the network has no list, or this peer is no administrator
    */
   Invitation invite(Rights rights) throws MembershipException;
 

@@ -29,7 +29,8 @@ class InvitationTest {
   @Test
   void lineNamesTheVersionOfItsMaker() throws Exception {
     Invitation any = invitation();
-    String line = new Invitation(any.key(), any.inviter(), List.of(), null, "9.1.0").toLine();
+    String line =
+        new Invitation(any.key(), any.inviter(), List.of(), any.ticket(), "9.1.0").toLine();
 
     assertThat(Invitation.parse(line).version()).isEqualTo("9.1.0");
   }

@@ -38,6 +38,11 @@ public final class FakeMembers implements NetworkMembers {
   }
 
   @Override
+  public boolean needsInvitation(PeerId peer) {
+    return !administrators().isEmpty();
+  }
+
+  @Override
   public boolean isPrivate() {
     return true;
   }

@@ -179,7 +179,7 @@ public class SettingsCheckTest {
   void settingsThatContradictEachOtherAreBothNamed() {
     assertThat(mistakes("grapevine.network.open=true", "grapevine.network.key-file=swarm.key"))
         .contains("grapevine.network.open")
-        .contains("grapevine.network.key-file");
+        .contains("key-file", "keep only one");
   }
 
   @Test

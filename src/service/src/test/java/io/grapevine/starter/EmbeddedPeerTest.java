@@ -13,9 +13,12 @@ import io.grapevine.client.JobRejectedException;
 import io.grapevine.client.JobRejectedException.Reason;
 import io.grapevine.client.JobResult;
 import io.grapevine.client.JobStatus;
+import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.membership.Rights;
 import io.grapevine.network.membership.Membership;
+import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.settings.StartupException;
 import io.grapevine.storage.jobs.TestSupport;
@@ -269,12 +272,13 @@ class EmbeddedPeerTest {
   @Test
   void serviceUsesTheWorkTypesOfAnApplicationThatItHasInvitedAndShowsItsOutcomes()
       throws Exception {
-    String key = "grapevine.network.key-file=" + data.resolve("swarm.key");
+    Path keyFile = data.resolve("service/peer.key");
+    PrivateFiles.createDirectoryOf(keyFile);
+    Membership.found(KeyFile.loadOrCreate(keyFile), MembershipFile.beside(keyFile));
 
     try (var service =
         SpringApplication.run(
             GrapevineService.class,
-            "--" + key,
             "--server.port=0",
             "--grapevine.access.open=true",
             "--grapevine.access.key-file=" + data.resolve("service/access.key"),

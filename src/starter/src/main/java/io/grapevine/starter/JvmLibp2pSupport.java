@@ -63,8 +63,9 @@ final class JvmLibp2pSupport {
     if (MembershipLoader.isPrivate(network, keyFile)) {
       reasons.add(
           "jvm-libp2p has no pre-shared keys, so the peer cannot be in a private network, by"
-              + " invitation or by grapevine.network.key-file. Set grapevine.network.open=true on"
-              + " all peers, and let a firewall keep strangers out.");
+              + " invitation, by a secret or by grapevine.network.key-file. Set"
+              + " grapevine.network.open=true on all peers, and let a firewall keep strangers"
+              + " out.");
     }
     if (!access.toAccessList().equals(AccessList.ALL)) {
       reasons.add(

@@ -10,6 +10,7 @@ import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.membership.Invitation;
 import io.grapevine.membership.MembershipException;
+import io.grapevine.network.membership.ClusterSecret;
 import io.grapevine.network.membership.JoinClient;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
@@ -20,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -65,40 +67,37 @@ final class MembershipLoader {
     }
   }
 
-  /**
-   * Whether this peer is in a network by an invitation or its own file, and not by its store or a
-   * key.
-   */
-  static boolean hasOwnNetwork(NetworkProperties properties, Path keyFile) {
-    return properties.invitation() != null || Files.exists(MembershipFile.beside(keyFile).path());
+  /** Whether this peer is in a network by a setting or its own file, and not by its store. */
+  private static boolean hasOwnNetwork(NetworkProperties properties, Path keyFile) {
+    return properties.hasKey() || Files.exists(MembershipFile.beside(keyFile).path());
   }
 
   /**
-   * The network of the application that owns the store; empty if there is none, or if this peer has
-   * another.
+   * The network of a cluster, or of the application that owns the store; empty if there is none, or
+   * if this peer has another.
    *
    * @param isEmbedded whether this peer is an instance of an application
    */
   static Optional<Membership> ofStore(
-      NetworkProperties properties,
-      KeyPair identity,
-      Path keyFile,
-      Persistence persistence,
-      boolean isEmbedded) {
+      NetworkProperties properties, Path keyFile, Persistence persistence, boolean isEmbedded) {
     if (isEmbedded && properties.open()) {
       throw new StartupException(
           "An application cannot have grapevine.network.open, because any process could then call"
               + " its handlers. Remove it, and invite workers from the dashboard.");
     }
-    if (properties.open() || hasOwnNetwork(properties, keyFile)) {
-      return Optional.empty();
-    }
     try {
+      if (properties.secretFile() != null) {
+        return Optional.of(
+            StoredMembership.ofCluster(persistence, readSecret(properties.secretFile())));
+      }
+      if (properties.open() || hasOwnNetwork(properties, keyFile)) {
+        return Optional.empty();
+      }
       if (isEmbedded) {
         StoredMembership.create(persistence.network());
       }
-      return properties.keyFile() == null && StoredMembership.exists(persistence.network())
-          ? Optional.of(StoredMembership.open(persistence, identity.peerId()))
+      return StoredMembership.exists(persistence.network())
+          ? Optional.of(StoredMembership.ofApplication(persistence))
           : Optional.empty();
     } catch (IOException | IllegalArgumentException damaged) {
       throw new StartupException(
@@ -110,19 +109,9 @@ final class MembershipLoader {
   private static Membership join(
       NetworkProperties properties, KeyPair identity, MembershipFile file) throws IOException {
     Invitation given = properties.invited();
-    if (given.ticket() == null) {
-      return Membership.unlisted(identity, List.of(given.key()));
-    }
-    if (!JoinClient.hasRedeemed(given, identity.peerId(), file)) {
-      List<Multiaddr> addresses =
-          properties.bootstrap().isEmpty()
-              ? given.addresses()
-              : properties.bootstrap().stream().map(Multiaddr::withoutPeer).toList();
+    if (!JoinClient.rejoin(given, identity.peerId(), file)) {
       try {
-        JoinClient.join(
-            new Invitation(given.key(), given.inviter(), addresses, given.ticket()),
-            identity,
-            file);
+        JoinClient.join(given, identity, file);
       } catch (MembershipException | DialException failed) {
         throw new IOException(
             "This peer cannot join with grapevine.network.invitation: %s An invitation works once, so keep %s on a volume."
@@ -136,8 +125,7 @@ final class MembershipLoader {
   /** Whether the peer has a pre-shared key, or would create one at its start. */
   static boolean isPrivate(NetworkProperties properties, Path keyFile) {
     return !properties.open()
-        && (properties.keyFile() != null
-            || properties.invitation() != null
+        && (properties.hasKey()
             || isReachable(properties.listen())
             || !Files.notExists(MembershipFile.beside(keyFile).path()));
   }
@@ -154,7 +142,7 @@ final class MembershipLoader {
           """
           This peer has no key for the network of %s. Do one of these:
           - Run `grapevine invite --member` on an administrator of that network, and `grapevine serve --join` here with the line that it prints.
-          - Set grapevine.network.key-file to a file with the network's key.
+          - Set grapevine.network.secret-file or key-file as on the peers of that network.
           - Set grapevine.network.open=true on all peers, if every peer that reaches them may give work and take it.\
           """
               .formatted(
@@ -164,6 +152,27 @@ final class MembershipLoader {
     }
     Membership.found(identity, file);
     LOG.info("This peer begins a new network. To add a worker, run: grapevine invite TYPE...");
+  }
+
+  /** Peers that share the file and start together agree on one secret. */
+  private static ClusterSecret readSecret(Path file) {
+    try {
+      if (!Files.exists(file)) {
+        String random =
+            HexFormat.of().formatHex(PreSharedKey.generate(new SecureRandom()).toBytes());
+        SecretFile.createIfAbsent(file, random.getBytes(UTF_8));
+      }
+      ClusterSecret secret = new ClusterSecret(Files.readString(file));
+      LOG.info(
+          "This peer belongs to the cluster with network key {}",
+          secret.networkKey().fingerprint());
+      return secret;
+    } catch (IOException unusable) {
+      throw new StartupException(
+          "The file %s, which grapevine.network.secret-file names, cannot be used: %s. It must be readable, and have a text such as the output of `openssl rand -hex 32`."
+              .formatted(file, unusable),
+          unusable);
+    }
   }
 
   /** Peers that share the file and start together agree on one key. */

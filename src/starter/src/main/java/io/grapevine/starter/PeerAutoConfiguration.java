@@ -97,8 +97,7 @@ public class PeerAutoConfiguration {
     if (network.stack() == NetworkProperties.Stack.JVM_LIBP2P) {
       JvmLibp2pSupport.check(network, access, files.keyFile(), environment);
     }
-    return MembershipLoader.ofStore(
-            network, identity, files.keyFile(), persistence, embedded != null)
+    return MembershipLoader.ofStore(network, files.keyFile(), persistence, embedded != null)
         .orElseGet(() -> MembershipLoader.of(network, identity, files.keyFile()));
   }
 

@@ -86,7 +86,6 @@ final class PeerFactory {
   private final List<PeerExtension> extensions;
   private final Path pauseFile;
   private final boolean isEmbedded;
-  private final boolean hasOwnNetwork;
 
   private final LoadProbe probe = new MachineLoad();
 
@@ -115,7 +114,6 @@ final class PeerFactory {
       List<PeerExtension> extensions,
       @Nullable EmbeddedDefaults embedded) {
     this.isEmbedded = embedded != null;
-    this.hasOwnNetwork = MembershipLoader.hasOwnNetwork(network, files.keyFile());
     this.peer = peer;
     this.network = network;
     this.access = access.toAccessList();
@@ -138,8 +136,10 @@ final class PeerFactory {
     if (isRequester()) {
       roles.add(Role.REQUESTER);
     }
+    membership.useOutsideAddresses(
+        network.outsideAddresses().isEmpty() ? network.announce() : network.outsideAddresses());
     List<Multiaddr> bootstrap =
-        network.peersToJoin().isEmpty() ? membership.bootstrapAddresses() : network.peersToJoin();
+        network.bootstrap().isEmpty() ? membership.bootstrapAddresses() : network.bootstrap();
     Location location =
         new Location(
             network.listen(), network.announce(), discovery(bootstrap, network.mdns()), true);
@@ -250,20 +250,14 @@ final class PeerFactory {
     return started;
   }
 
-  /**
-   * A peer needs a lease for full rights if the store is that of an application, or if the settings
-   * say so.
-   */
+  /** A peer needs a lease for full rights if the store is that of an application. */
   private PeerPermissions permissions(Persistence persistence, PeerId self, Location location) {
-    if (!location.isFirst()
-        || (jobs.remoteTypes().isEmpty()
-            && (hasOwnNetwork || !StoredMembership.exists(persistence.network())))) {
-      return new PeerPermissions(self, membership, Set.of(), null);
+    if (!location.isFirst() || !membership.isInstance()) {
+      return new PeerPermissions(self, membership, null);
     }
     return new PeerPermissions(
         self,
         membership,
-        jobs.remoteTypes(),
         () -> {
           membership.refresh();
           return persistence.network().livingPeers();
@@ -272,7 +266,7 @@ final class PeerFactory {
 
   /** Whether this peer submits, schedules and claims jobs. Each instance of an application does. */
   boolean isRequester() {
-    return (isEmbedded && !hasOwnNetwork) || peer.roles().contains(Role.REQUESTER);
+    return (isEmbedded && membership.isInstance()) || peer.roles().contains(Role.REQUESTER);
   }
 
   /** The types from which the worker's settings choose, each with its concurrency. */

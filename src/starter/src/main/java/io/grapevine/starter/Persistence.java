@@ -58,11 +58,21 @@ record Persistence(Database database, JobStoreConfig jobsKept, int outcomesKept)
     Database database = pool == null ? awaitDatabase(config) : Database.open(pool, config);
     try {
       modules.forEach(tables -> database.migrate(tables.module()));
+      useBucket(database, properties.bucket());
     } catch (StoreException unusable) {
       database.close();
       throw unusable;
     }
     return new Persistence(database, properties.toJobStore(), jobs.outcomesKept());
+  }
+
+  private static void useBucket(Database database, @Nullable String url) {
+    StoreNetwork facts = new StoreNetwork(database);
+    String fact = "bucket " + url;
+    database.useBucket(url, facts.storeId(), facts.get(fact).isPresent());
+    if (url != null) {
+      var _ = facts.putIfAbsent(fact, "has worked");
+    }
   }
 
   private static Database awaitDatabase(DatabaseConfig config) {

@@ -2,7 +2,7 @@ package io.grapevine.starter;
 
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.libp2p.identity.KeyPair;
-import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.network.membership.ClusterSecret;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipStore;
 import io.grapevine.storage.jobs.StoreNetwork;
@@ -11,17 +11,19 @@ import java.security.SecureRandom;
 import java.util.HexFormat;
 
 /**
- * The network of an application, which its instances keep in their store together with the
- * founder's key.
+ * A network that its peers keep in their store. An application also keeps the founder's key there,
+ * while a cluster derives it from its secret.
  */
 final class StoredMembership implements MembershipStore {
   private static final String FOUNDER = "founder key";
   private static final String STATE = "network";
 
   private final StoreNetwork facts;
+  private final String fact;
   private String lastRead = "";
 
-  private StoredMembership(StoreNetwork facts) {
+  private StoredMembership(StoreNetwork facts, String fact) {
+    this.fact = fact;
     this.facts = facts;
   }
 
@@ -44,18 +46,29 @@ final class StoredMembership implements MembershipStore {
     return facts.get(STATE).isPresent();
   }
 
-  static Membership open(Persistence persistence, PeerId self) throws IOException {
+  static Membership ofApplication(Persistence persistence) throws IOException {
     KeyPair founder =
         KeyPair.decodePrivateKey(
             HexFormat.of().parseHex(persistence.network().get(FOUNDER).orElseThrow()));
-    return Membership.ofDelegate(
-        self, founder, new StoredMembership(persistence.network()), persistence.database().clock());
+    return Membership.ofApplication(
+        founder,
+        new StoredMembership(persistence.network(), STATE),
+        persistence.database().clock());
+  }
+
+  /** Each secret has a list of its own, so a start with a wrong one destroys nothing. */
+  static Membership ofCluster(Persistence persistence, ClusterSecret secret) throws IOException {
+    StoreNetwork facts = persistence.network();
+    String fact = STATE + " " + secret.networkKey().fingerprint();
+    var _ = facts.putIfAbsent(fact, HexFormat.of().formatHex(secret.firstState()));
+    return Membership.ofCluster(
+        secret, new StoredMembership(facts, fact), persistence.database().clock());
   }
 
   @Override
   public byte[] read() throws IOException {
     try {
-      lastRead = facts.get(STATE).orElse("");
+      lastRead = facts.get(fact).orElse("");
       return HexFormat.of().parseHex(lastRead);
     } catch (StoreAccessException | IllegalArgumentException failed) {
       throw new IOException(failed.getMessage(), failed);
@@ -65,7 +78,7 @@ final class StoredMembership implements MembershipStore {
   @Override
   public void write(byte[] state) throws IOException {
     try {
-      if (!facts.replace(STATE, lastRead, HexFormat.of().formatHex(state))) {
+      if (!facts.replace(fact, lastRead, HexFormat.of().formatHex(state))) {
         throw new IOException("another instance has just changed them");
       }
     } catch (StoreAccessException failed) {

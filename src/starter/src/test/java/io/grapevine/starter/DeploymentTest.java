@@ -231,7 +231,7 @@ class DeploymentTest {
   }
 
   @Test
-  void peerWithTheKeyFileIsARemoteWorkerToo() {
+  void peerWithTheKeyFileIsAFullMember() throws Exception {
     String key = "grapevine.network.key-file=" + data.resolve("swarm.key");
     var application = start("a", OnlyHere.class, key);
     Peer peer = application.getBean(Peer.class);
@@ -243,11 +243,11 @@ class DeploymentTest {
             "grapevine.network.bootstrap=" + peer.addresses().getFirst());
     await().atMost(PATIENCE).until(() -> peer.coordination().workers().size() == 2);
 
-    JobId unlisted = jobs(application).job("long", null).timeout(Duration.ofSeconds(3)).submit();
-    JobId ofGuest = jobs(other).job("private", null).timeout(Duration.ofSeconds(3)).submit();
+    JobId ofApplication = jobs(application).submit("day", "far");
+    jobs(other).await(jobs(other).submit("private", null), PATIENCE);
 
-    assertThat(attemptsOfDead(jobs(application), unlisted)).isEmpty();
-    assertThat(attemptsOfDead(jobs(other), ofGuest)).isEmpty();
+    assertThat(jobs(application).await(ofApplication, PATIENCE).as(String.class)).isEqualTo("far");
+    assertThat(application.getBean(OnlyHere.class).hasRun).isTrue();
   }
 
   @Test

@@ -112,9 +112,7 @@ class JobInterceptorTest {
   @Test
   void tenantReachesARemoteWorker(@TempDir Path data) throws Exception {
     var application =
-        applications.start(
-            TestApplications.instance(data.resolve("a"), "", "grapevine.jobs.remote-types=tenant"),
-            Tenants.class);
+        applications.start(TestApplications.instance(data.resolve("a"), ""), Tenants.class);
     String invitation =
         "grapevine.network.invitation="
             + application.getBean(Membership.class).invite(Rights.parse(",tenant")).toLine();

@@ -115,4 +115,9 @@ record NetworkReceiver(
   public boolean canStore(long bytes) {
     return components.store().room().fitsResult(bytes);
   }
+
+  @Override
+  public boolean canStoreFiles() {
+    return components.store().files().isAvailable();
+  }
 }

@@ -50,27 +50,24 @@ public final class JoinClient {
       throws MembershipException, IOException {
     Invitation.Ticket ticket = invitation.ticket();
     NetworkState state = NetworkState.of(List.of(invitation.key()));
-    if (ticket != null) {
-      MemberList list = accepted(ask(invitation, ticket, identity), ticket, identity.peerId());
-      NetworkState known = read(file).orElse(state);
-      MemberList before = known.list();
-      state =
-          before != null && hasStayedMember(identity.peerId(), before, list)
-              ? known.withList(list.with(before.statements()))
-              : state.withList(list);
-    } else if (isMember(invitation, identity.peerId(), file)) {
-      state = file.load();
-    }
-    file.save(
-        state.joined(
-            invitation.addresses().stream()
-                .map(one -> one.withPeer(invitation.inviter().toMultihash()))
-                .toList(),
-            poolProof(ticket, identity.peerId())));
+    MemberList list = accepted(ask(invitation, ticket, identity), ticket, identity.peerId());
+    NetworkState known = read(file).orElse(state);
+    MemberList before = known.list();
+    state =
+        before != null && hasStayedMember(identity.peerId(), before, list)
+            ? known.withList(list.with(before.statements()))
+            : state.withList(list);
+    file.save(state.joined(inviterAt(invitation), poolProof(ticket, identity.peerId())));
   }
 
-  private static @Nullable Statement poolProof(Invitation.@Nullable Ticket ticket, PeerId self) {
-    return ticket != null && ticket.isPool() ? MemberList.poolProof(ticket, self) : null;
+  private static List<Multiaddr> inviterAt(Invitation invitation) {
+    return invitation.addresses().stream()
+        .map(one -> one.withPeer(invitation.inviter().toMultihash()))
+        .toList();
+  }
+
+  private static @Nullable Statement poolProof(Invitation.Ticket ticket, PeerId self) {
+    return ticket.isPool() ? MemberList.poolProof(ticket, self) : null;
   }
 
   /**
@@ -78,28 +75,42 @@ public final class JoinClient {
    * since removed machines have it.
    */
   public static boolean isMember(Invitation invitation, PeerId self, MembershipFile file) {
-    Optional<Digest> invited =
-        Optional.ofNullable(invitation.ticket()).map(Invitation.Ticket::network);
     return read(file)
-        .filter(known -> known.keys().contains(invitation.key()))
-        .filter(known -> Optional.ofNullable(known.list()).map(MemberList::id).equals(invited))
         .filter(
-            known -> known.list() == null || known.list().rightsOf(known.entryOf(self)).isPresent())
+            known ->
+                known.list() != null
+                    && known.list().id().equals(invitation.ticket().network())
+                    && known.list().rightsOf(known.entryOf(self)).isPresent())
         .isPresent();
   }
 
-  /** Whether the file shows that a peer has used this very invitation, so that it is spent. */
-  public static boolean hasRedeemed(Invitation invitation, PeerId self, MembershipFile file) {
+  /**
+   * Returns whether the file shows that a peer has redeemed this invitation before. A machine of a
+   * pool then takes the addresses from the invitation, which may be newer, and the inviter need not
+   * be on.
+   */
+  public static boolean rejoin(Invitation invitation, PeerId self, MembershipFile file)
+      throws IOException {
+    if (!hasRedeemed(invitation, self, file)) {
+      return false;
+    }
+    NetworkState known = file.load();
+    if (invitation.ticket().isPool() && !known.inviter().equals(inviterAt(invitation))) {
+      file.save(known.joined(inviterAt(invitation), known.poolProof()));
+    }
+    return true;
+  }
+
+  private static boolean hasRedeemed(Invitation invitation, PeerId self, MembershipFile file) {
     Invitation.Ticket ticket = invitation.ticket();
     Statement proof = poolProof(ticket, self);
     if (proof != null) {
       return read(file).map(NetworkState::poolProof).filter(proof::equals).isPresent();
     }
-    return ticket != null
-        && read(file)
-            .map(NetworkState::list)
-            .filter(list -> list.admittedWith(Digest.of(ticket.secret().toBytes())).contains(self))
-            .isPresent();
+    return read(file)
+        .map(NetworkState::list)
+        .filter(list -> list.admittedWith(Digest.of(ticket.secret().toBytes())).contains(self))
+        .isPresent();
   }
 
   /** Whether the file shows a peer as a member of a network that it did not found itself. */
@@ -107,9 +118,8 @@ public final class JoinClient {
     return read(file)
         .filter(
             known ->
-                known.list() == null
-                    || known.poolProof() != null
-                    || known.list().inviterOf(self).isPresent())
+                known.poolProof() != null
+                    || (known.list() != null && known.list().inviterOf(self).isPresent()))
         .isPresent();
   }
 
@@ -167,8 +177,8 @@ public final class JoinClient {
   }
 
   /**
-   * Dials the inviter. If another peer answers, the inviter may be an application, for which any
-   * instance can stand.
+   * Dials the inviter. If another peer answers, the inviter may be an application or a cluster, for
+   * which any instance can stand.
    */
   private static void dial(Host host, Invitation invitation, Request request) throws IOException {
     try {

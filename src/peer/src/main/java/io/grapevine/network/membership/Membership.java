@@ -29,6 +29,8 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +40,7 @@ import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -64,7 +67,8 @@ import org.slf4j.event.Level;
  * closes its connections to the removed peer.
  *
  * <p>The instances of an application keep one list in their database, and all sign with the
- * founder's key. Each shows the others a statement that makes it a delegate of that founder.
+ * founder's key. Each shows the others a statement that makes it a delegate of that founder. So do
+ * the peers of a cluster, which derive that key from a {@link ClusterSecret}.
  *
  * <p>A change that this peer makes takes effect only once it is on disk. A change that it learns
  * takes effect even if the disk is full, so that a removal cannot fail for lack of space. Safe for
@@ -82,6 +86,9 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
 
   /** The key that signs this peer's statements, which for a delegate is the founder's. */
   private final KeyPair identity;
+
+  /** Whether this peer has the secret of a cluster. */
+  private final boolean hasSecret;
 
   private final Map<PeerId, Statement> delegates =
       Collections.synchronizedMap(new BoundedMap<>(MAX_DELEGATES));
@@ -107,10 +114,16 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
   private volatile NetworkState state;
 
   private volatile @Nullable PeerNames names;
+  private volatile List<Multiaddr> outsideAddresses = List.of();
   private boolean loggedForeign;
 
   private Membership(
-      KeyPair identity, NetworkState state, @Nullable MembershipStore file, InstantSource clock) {
+      KeyPair identity,
+      NetworkState state,
+      @Nullable MembershipStore file,
+      boolean hasSecret,
+      InstantSource clock) {
+    this.hasSecret = hasSecret;
     this.identity = identity;
     this.state = state;
     this.file = file;
@@ -126,7 +139,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
    */
   public static Membership unlisted(KeyPair identity, List<PreSharedKey> keys) {
     NetworkState state = NetworkState.of(List.copyOf(keys));
-    return new Membership(identity, state, null, InstantSource.system());
+    return new Membership(identity, state, null, false, InstantSource.system());
   }
 
   /**
@@ -137,7 +150,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
    */
   public static Membership load(KeyPair identity, MembershipFile file, InstantSource clock)
       throws IOException {
-    return new Membership(identity, file.load(), file, clock);
+    return new Membership(identity, file.load(), file, false, clock);
   }
 
   /** Writes the file of a new network whose first administrator is this peer. */
@@ -153,26 +166,35 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
   }
 
   /** The network of an application, as one of its instances sees it. */
-  public static Membership ofDelegate(
-      PeerId self, KeyPair founder, MembershipStore store, InstantSource clock) throws IOException {
-    Membership membership =
-        new Membership(founder, MembershipFile.parse(store.read()), store, clock);
-    membership.delegates.put(
-        self, Objects.requireNonNull(membership.state.list()).delegate(founder, self));
-    return membership;
+  public static Membership ofApplication(
+      KeyPair founder, MembershipStore store, InstantSource clock) throws IOException {
+    return new Membership(founder, MembershipFile.parse(store.read()), store, false, clock);
   }
 
-  /** Whether this peer is an instance of an application. */
-  public boolean isDelegate() {
-    return isApplication(identity.peerId());
+  /** The network of a cluster, as one of its own peers sees it. */
+  public static Membership ofCluster(
+      ClusterSecret secret, MembershipStore store, InstantSource clock) throws IOException {
+    return new Membership(secret.founder(), MembershipFile.parse(store.read()), store, true, clock);
   }
 
-  private boolean isApplication(PeerId peer) {
+  /** Whether this peer is an instance of an application, where only the store says who belongs. */
+  public boolean isInstance() {
+    return isDelegate() && !hasSecret;
+  }
+
+  private boolean isDelegate() {
+    return hasDelegates(identity.peerId());
+  }
+
+  private boolean hasDelegates(PeerId peer) {
     MemberList list = state.list();
     return list != null && list.hasDelegates(peer);
   }
 
-  /** Reads what the other instances have changed. It does nothing unless this peer is one. */
+  /**
+   * Reads what the other delegates on this store have changed. It does nothing unless this peer is
+   * one.
+   */
   public synchronized void refresh() {
     MemberList list = state.list();
     if (file == null || list == null || !isDelegate()) {
@@ -195,25 +217,26 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
    * ones.
    */
   List<Statement> delegations(boolean withConnected) {
+    return present(withConnected).map(delegates::get).filter(Objects::nonNull).toList();
+  }
+
+  private Stream<PeerId> present(boolean withConnected) {
     return exchanges.stream()
         .map(ListExchange::host)
         .flatMap(
             host ->
                 Stream.concat(
                     Stream.of(host.peerId()),
-                    host.connectedPeers().stream().filter(_ -> withConnected)))
-        .map(delegates::get)
-        .filter(Objects::nonNull)
-        .toList();
+                    host.connectedPeers().stream().filter(_ -> withConnected)));
   }
 
   /**
-   * The addresses of the application that has invited this peer. They have no peer id, since any
-   * instance may answer.
+   * The addresses of the application or cluster that has invited this peer. They have no peer id,
+   * since any instance may answer.
    */
-  private List<Multiaddr> applicationAddresses() {
+  private List<Multiaddr> delegateAddresses() {
     return state.inviter().stream()
-        .filter(address -> PeerId.at(address).filter(this::isApplication).isPresent())
+        .filter(address -> PeerId.at(address).filter(this::hasDelegates).isPresent())
         .map(Multiaddr::withoutPeer)
         .toList();
   }
@@ -224,7 +247,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
    */
   public List<Multiaddr> bootstrapAddresses() {
     boolean isWorker = rightsOf(identity.peerId()).filter(it -> !it.isFull()).isPresent();
-    return isWorker && applicationAddresses().isEmpty() ? state.inviter() : applicationAddresses();
+    return isWorker && delegateAddresses().isEmpty() ? state.inviter() : delegateAddresses();
   }
 
   private static Digest random() {
@@ -241,10 +264,19 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
     }
   }
 
+  /** Puts these addresses into invitations in place of the host's own, unless there are none. */
+  public void useOutsideAddresses(List<Multiaddr> addresses) {
+    outsideAddresses = addresses.stream().map(Multiaddr::withoutPeer).toList();
+  }
+
   /** Exchanges the list with the peers of a host that uses this network. */
   public void serve(Host host, PeerNames known) {
     ListExchange exchange = new ListExchange(host, this);
     exchanges.add(exchange);
+    if (isDelegate()) {
+      delegates.put(
+          host.peerId(), Objects.requireNonNull(state.list()).delegate(identity, host.peerId()));
+    }
     useNames(known);
     host.addListener(
         new PeerListener() {
@@ -271,7 +303,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
                 && poolMachines.poolOf(peer).isEmpty()
                 && !isOwn(peer)
                 && !isDelegate()
-                && applicationAddresses().isEmpty()
+                && delegateAddresses().isEmpty()
                 && unremembered.add(peer)) {
               // Writes a file, which a listener may not wait for.
               Thread.ofVirtual().name("grapevine-addresses").start(() -> remember(host, peer));
@@ -352,7 +384,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
         .filter(
             address ->
                 PeerId.at(address)
-                    .filter(peer -> isMember(peer) && !isApplication(peer))
+                    .filter(peer -> isMember(peer) && !hasDelegates(peer))
                     .isPresent())
         .toList();
   }
@@ -379,8 +411,19 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
     Stream.concat(Stream.of(identity.peerId()), poolMachines.all().stream())
         .filter(it -> pools().contains(entryOf(it)))
         .forEach(members::add);
-    members.removeIf(this::isApplication);
+    members.removeIf(this::hasDelegates);
+    knownDelegates().forEach(members::add);
     return members;
+  }
+
+  /** An application does not show its own instances as members. */
+  private Stream<PeerId> knownDelegates() {
+    return isInstance() ? Stream.empty() : known().stream().filter(delegates::containsKey);
+  }
+
+  @Override
+  public boolean needsInvitation(PeerId peer) {
+    return state.isListed() && !delegates.containsKey(peer);
   }
 
   /** The peers that were heard or are connected, the latest ones last. */
@@ -395,7 +438,9 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
   @Override
   public List<PeerId> administrators() {
     MemberList list = state.list();
-    return list == null ? List.of() : list.administrators();
+    return list == null
+        ? List.of()
+        : Stream.concat(list.administrators().stream(), knownDelegates()).toList();
   }
 
   @Override
@@ -411,36 +456,56 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
 
   @Override
   public synchronized Invitation invite(Rights rights) throws MembershipException {
-    boolean isKeyEnough = isPrivate() && !state.isListed();
-    if (isKeyEnough && !rights.isFull()) {
-      throw new MembershipException(
-          "This network has a shared key and no list of members, so an invitation cannot name"
-              + " types. Invite a member, and set grapevine.jobs.remote-types on the peers that"
-              + " share the store.");
-    }
-    Invitation.Ticket ticket = isKeyEnough ? null : ticket(rights);
-    return new Invitation(keys().getFirst(), identity.peerId(), own(), ticket);
-  }
-
-  /** Makes the secret of an invitation, and stores its digest. */
-  private Invitation.Ticket ticket(Rights rights) throws MembershipException {
     MemberList list = list();
     requireAmong(list.administrators(), "Only an administrator can invite.");
     requireTypesInApplication(rights.types());
-    Digest secret = random();
-    Invitation.Ticket ticket = new Invitation.Ticket(list.id(), secret, rights.isPool());
-    // Fails here, and not at the new machine, if the list has no room.
-    MemberList longer = list.admit(identity, ticket.poolKey().peerId(), rights, random());
-    if (rights.isPool()) {
-      if (pools().stream()
-          .anyMatch(it -> list.rightsOf(it).orElseThrow().pool().equals(rights.pool()))) {
-        throw new MembershipException(
-            "The pool %s exists, and its invitation is not kept. Use the line that you have, remove the pool, or choose another name."
-                .formatted(rights.pool()));
-      }
-      commit(state.withList(longer));
+    if (hasSecret && outsideAddresses.isEmpty()) {
+      throw new MembershipException(
+          "This cluster does not know at which address other machines reach it. Set"
+              + " joinService.enabled and joinService.host with Helm, GRAPEVINE_JOIN_HOST with"
+              + " Compose, or else grapevine.network.outside-addresses.");
+    }
+    return new Invitation(
+        keys().getFirst(),
+        identity.peerId(),
+        outsideAddresses.isEmpty() ? own() : outsideAddresses,
+        rights.isPool() ? poolTicket(list, rights) : machineTicket(list, rights));
+  }
+
+  /**
+   * Admits a pool unless it exists. Its secret is derived from this administrator's key and the
+   * nonce of its first admission, so the invitation can be made again with new addresses.
+   */
+  private Invitation.Ticket poolTicket(MemberList list, Rights rights) throws MembershipException {
+    Function<Digest, Invitation.Ticket> derive =
+        nonce ->
+            new Invitation.Ticket(
+                list.id(), Digest.hmac(identity.encodedPrivateKey(), nonce.toBytes()), true);
+    if (pools().stream()
+        .noneMatch(it -> list.rightsOf(it).orElseThrow().pool().equals(rights.pool()))) {
+      Digest nonce = random();
+      Invitation.Ticket ticket = derive.apply(nonce);
+      commit(state.withList(list.admit(identity, ticket.poolKey().peerId(), rights, nonce)));
       return ticket;
     }
+    return list.usedInvitations()
+        .map(derive)
+        .filter(it -> list.rightsOf(it.poolKey().peerId()).equals(Optional.of(rights)))
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new MembershipException(
+                    "The pool %s exists. To see its invitation again, name its current rights on the machine that made it. To change them, use grapevine allow."
+                        .formatted(rights.pool())));
+  }
+
+  /** Makes the secret of an invitation, and stores its digest. */
+  private Invitation.Ticket machineTicket(MemberList list, Rights rights)
+      throws MembershipException {
+    Digest secret = random();
+    Invitation.Ticket ticket = new Invitation.Ticket(list.id(), secret, false);
+    // Fails here, and not at the new machine, if the list has no room.
+    var _ = list.admit(identity, ticket.poolKey().peerId(), rights, random());
     Map<Digest, OpenInvitation> open = new HashMap<>();
     state.invitations().entrySet().stream()
         .sorted(
@@ -455,7 +520,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
   }
 
   private void requireTypesInApplication(List<WorkType> types) throws MembershipException {
-    if (isDelegate() && types.isEmpty()) {
+    if (isInstance() && types.isEmpty()) {
       throw new MembershipException(
           "Only the instances of an application are its full members. Name the types of the"
               + " worker.");
@@ -482,6 +547,11 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
   }
 
   private void requireOwnEntry(PeerId peer, MemberList list) throws MembershipException {
+    if (delegates.containsKey(peer)) {
+      throw new MembershipException(
+          "That machine belongs to the deployment itself, and needs no invitation. Stop it"
+              + " instead.");
+    }
     if (list.rightsOf(peer).isEmpty() && !entryOf(peer).equals(peer)) {
       throw new MembershipException(
           "That machine belongs to a pool, and could come back under another id. Stop it, or change"
@@ -553,7 +623,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
     MemberList list = list();
     if (isDelegate()) {
       throw new MembershipException(
-          "A remote worker of an application cannot be an administrator.");
+          "Only the own peers of an application or a cluster are its administrators.");
     }
     requireAmong(list.administrators().subList(0, 1), "Only the first machine can appoint.");
     if (rightsOf(peer).filter(it -> !it.isFull()).isPresent()) {
@@ -588,9 +658,9 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
 
   @Override
   public void leave() throws MembershipException {
-    if (!state.isListed()) {
+    if (!state.isListed() || isDelegate()) {
       throw new MembershipException(
-          "This network has no list of members, so there is none to leave. Stop the peer instead.");
+          "This peer is on no list of members, so there is none to leave. Stop the peer instead.");
     }
     if (state.poolProof() != null) {
       throw new MembershipException(
@@ -602,12 +672,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
       throw new MembershipException("The first machine cannot leave its network. Stop it instead.");
     }
     Host host = exchanges.getFirst().host();
-    PeerId administrator =
-        Stream.concat(
-                senior.stream().filter(host::isConnected),
-                host.connectedPeers().stream().filter(delegates::containsKey))
-            .findFirst()
-            .orElse(null);
+    PeerId administrator = senior.stream().filter(host::isConnected).findFirst().orElse(null);
     if (administrator == null) {
       throw new MembershipException(
           "No administrator that can remove this machine is on. Start %s, and leave again."
@@ -639,9 +704,9 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
     if (list == null) {
       throw new MembershipException(
           isPrivate()
-              ? "This network has no list of members: its key comes from"
-                  + " grapevine.network.key-file. To remove a machine, change the key on all"
-                  + " others, as docs/guides/network-key.md describes."
+              ? "This network has no list of members, because each peer with the key in"
+                  + " grapevine.network.key-file is one. To invite and remove machines, give your"
+                  + " peers a grapevine.network.secret-file instead."
               : "This peer has no private network: it is for trials, listens on loopback only, or"
                   + " is open to all. To begin a network, stop it and start it"
                   + " without grapevine.network.listen and grapevine.network.open.");
@@ -669,21 +734,40 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
       loggedForeign = true;
       return;
     }
-    for (Statement statement : Set.copyOf(statements)) {
-      list.delegateIn(statement).ifPresent(peer -> delegates.put(peer, statement));
-    }
-    MemberList merged = list.with(statements);
-    if (merged != list && isDelegate()) {
-      // Only the store counts, since a former instance still knows the founder's key.
+    learnDelegates(list, statements);
+    if (list.with(statements) != list) {
       refresh();
-    } else if (merged != list) {
-      keep(state.withList(merged));
+      // In an application only the store counts, since a former instance still knows the founder's
+      // key.
+      MemberList stored = Objects.requireNonNull(state.list());
+      MemberList merged = isInstance() ? stored : stored.with(statements);
+      if (merged != stored) {
+        keep(state.withList(merged));
+      }
     }
     // A proof counts only from its subject, since any machine of a pool could sign one for others.
     Objects.requireNonNull(state.list())
         .poolOf(sender, statements)
         .ifPresent(pool -> poolMachines.seen(sender, pool, clock.instant()));
     forgetAbsent();
+  }
+
+  /**
+   * Checks only the new signatures. Statements of former delegates never displace a connected one.
+   */
+  private void learnDelegates(MemberList list, List<Statement> statements)
+      throws MalformedException {
+    Set<Statement> unknown = new HashSet<>(statements);
+    delegates.values().forEach(unknown::remove);
+    Map<PeerId, Statement> news = new LinkedHashMap<>();
+    for (Statement statement : unknown) {
+      list.delegateIn(statement).ifPresent(peer -> news.put(peer, statement));
+    }
+    List<PeerId> present = present(true).toList();
+    synchronized (delegates) {
+      present.forEach(peer -> news.computeIfAbsent(peer, delegates::remove));
+      delegates.putAll(news);
+    }
   }
 
   /** Stores the current addresses of a member, so that this peer finds it after a restart. */
@@ -758,6 +842,9 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
   }
 
   private String label(PeerId peer) {
+    if (hasDelegates(peer)) {
+      return "one of the deployment's own peers";
+    }
     PeerNames known = names;
     return known == null ? peer.toString() : known.label(peer);
   }

@@ -42,6 +42,9 @@ final class FileRetention implements AutoCloseable {
 
   private static final Duration MIN_INTERVAL = Duration.ofSeconds(5);
 
+  /** The rest is left to the next pass, because only a new count frees the quotas. */
+  private static final Duration MAX_DELETION_TIME = Duration.ofSeconds(30);
+
   private static final int ROWS_PER_QUERY = 10_000;
   private static final int ROWS_PER_WRITE = 250;
 
@@ -84,7 +87,9 @@ final class FileRetention implements AutoCloseable {
     files.counted(bytesByClient(accounts, Account::isHeld));
     applyLimit(bytesByClient(accounts, it -> !it.isHeld() && !it.isDead()), false);
     applyLimit(bytesByClient(accounts, it -> !it.isHeld() && it.isDead()), true);
-    StoreFailures.run(() -> database.blobs().deleteUnused(() -> !task.isClosed()));
+    long end = System.nanoTime() + MAX_DELETION_TIME.toNanos();
+    StoreFailures.run(
+        () -> database.blobs().deleteUnused(() -> !task.isClosed() && System.nanoTime() - end < 0));
     return PeriodicTask.pauseAfter(took, MIN_INTERVAL);
   }
 

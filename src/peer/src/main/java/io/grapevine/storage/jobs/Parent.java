@@ -522,7 +522,7 @@ final class Parent {
       throw new DiskFullException(payload.body().size(), null);
     }
     if (newBytes > 0) {
-      tables.files.put(spec.id(), payload.largeParts());
+      tables.files.put(spec.id(), payload.files(), payload.largeParts());
     }
     JobEvent.Submitted entry = context.policy().entry(spec, child);
     JobTables.NewJob stored = context.backend().jobs().unclaimed(entry, null);

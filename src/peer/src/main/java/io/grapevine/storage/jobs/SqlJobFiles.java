@@ -87,12 +87,16 @@ final class SqlJobFiles implements JobFiles {
     if (!content.hasBlobs()) {
       return content;
     }
-    put(job, content.blobs());
+    put(job, content.files(), content.blobs());
     return content.withBlobsIn(blobs);
   }
 
-  void put(JobId job, Stream<Blob> all) {
+  /** Stores blobs, among which may be the text of a list. */
+  void put(JobId job, FileList list, Stream<Blob> all) {
     try {
+      if (list.text().bytes().isLarge()) {
+        blobs.putList(job, list.text());
+      }
       blobs.put(job, all);
     } catch (IOException | UncheckedIOException failed) {
       throw unstorable(failed);
@@ -190,10 +194,15 @@ final class SqlJobFiles implements JobFiles {
   }
 
   @Override
+  public boolean isAvailable() {
+    return blobs.isAvailable();
+  }
+
+  @Override
   public void upload(String client, Blob blob) {
     JobId holder = Columns.job(Digest.of(client.getBytes(UTF_8)).toBytes());
     // The pin has an owner of its own, or each upload would prolong those of all earlier ones.
-    put(new JobId(UUID.randomUUID()), Stream.of(blob));
+    put(new JobId(UUID.randomUUID()), FileList.EMPTY, Stream.of(blob));
     Write write =
         batch -> {
           batch.execute(

@@ -22,13 +22,26 @@ public interface BlobStore extends Blob.Source {
   void put(JobId job, Stream<Blob> blobs) throws IOException;
 
   /**
+   * Like {@link #put} for a list of files. The store's writer reads those, and so they never go to
+   * a bucket.
+   */
+  default void putList(JobId job, Blob list) throws IOException {
+    put(job, Stream.of(list));
+  }
+
+  /** False while a bucket is down. Never waits. */
+  default boolean isAvailable() {
+    return true;
+  }
+
+  /**
    * Makes the write that names a blob fail with {@link #missing}, unless the blob is still there.
    */
   void require(WriteBatch batch, Blob blob);
 
   /**
    * Like {@link #put} and {@link #require} together, but within one transaction that locks no row
-   * of another job. Repeating it for the same job changes nothing.
+   * of another job, and so never in a bucket. Repeating it for the same job changes nothing.
    */
   void insert(WriteBatch batch, JobId job, Blob blob) throws SQLException, IOException;
 

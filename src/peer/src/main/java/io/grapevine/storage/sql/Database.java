@@ -54,7 +54,8 @@ public final class Database implements AutoCloseable {
   private final Notifications notifications;
   private final InstantSource clock;
   private final FileFolder folder;
-  private final BlobStore blobs;
+  private BlobStore blobs;
+  private @Nullable Bucket bucket;
   private final DiskGauge gauge = new DiskGauge(this::measure);
 
   /** The lock on the SQLite file, or the connection that keeps an in-memory database alive. */
@@ -97,7 +98,7 @@ public final class Database implements AutoCloseable {
                 ? Path.of(name.replaceFirst("(\\.db)?$", "-files"))
                 : claimFolder(config.folder()),
             isFile());
-    this.blobs = dialect == Dialect.SQLITE ? new FolderBlobs(this) : new PostgresBlobs(this);
+    this.blobs = dialect == Dialect.SQLITE ? new FolderBlobs(this) : new SqlBlobs(this, null);
   }
 
   /**
@@ -299,6 +300,35 @@ public final class Database implements AutoCloseable {
     }
   }
 
+  /**
+   * Keeps new files in an S3-compatible bucket. To be called once, before {@link #blobs}.
+   *
+   * @param url null only checks that the store has no files in a bucket
+   * @param store the id of this store, which is the prefix of its objects
+   * @param hasWorked whether the store has used this URL before; then an outage is no failure
+   * @throws StoreException if the bucket is wrong; says what to do
+   */
+  public void useBucket(@Nullable String url, String store, boolean hasWorked) {
+    if (url == null) {
+      if (SqlBlobs.needsBucket(this)) {
+        throw new StoreException(
+            "The store %s has files in a bucket. Set grapevine.storage.bucket.".formatted(name));
+      }
+    } else if (!isDurable()) {
+      throw new StoreException(
+          "A store in memory would leave its files behind. Remove grapevine.storage.bucket.");
+    } else if (Database.class.getResource("/software/amazon/awssdk/services/s3/S3Client.class")
+        == null) {
+      throw new StoreException(
+          "grapevine.storage.bucket needs the library software.amazon.awssdk:s3. Add it to the"
+              + " dependencies.");
+    } else {
+      bucket = new Bucket(url, store, () -> SqlBlobs.needsBucket(this));
+      bucket.start(hasWorked);
+      blobs = new SqlBlobs(this, bucket);
+    }
+  }
+
   public Dialect dialect() {
     return dialect;
   }
@@ -415,6 +445,9 @@ public final class Database implements AutoCloseable {
   public void close() {
     if (clock instanceof ServerClock server) {
       server.close();
+    }
+    if (bucket != null) {
+      bucket.close();
     }
     notifications.close();
     writer.close();

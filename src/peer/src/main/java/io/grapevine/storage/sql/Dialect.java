@@ -132,6 +132,8 @@ public enum Dialect {
             "",
             "forUpdate",
             "",
+            "nowMillis",
+            nowMillis(),
             "greatest",
             "max")
         : Map.of(
@@ -155,6 +157,8 @@ public enum Dialect {
             "FOR UPDATE SKIP LOCKED",
             "forUpdate",
             "FOR UPDATE",
+            "nowMillis",
+            nowMillis(),
             "greatest",
             "greatest");
   }

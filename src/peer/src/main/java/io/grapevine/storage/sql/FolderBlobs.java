@@ -28,9 +28,12 @@ final class FolderBlobs implements BlobStore {
   private static final Duration MAX_BACKUP_TIME = Duration.ofDays(1);
 
   private static final int DIGESTS_PER_QUERY = 500;
+
+  /** A file that has been copied to the bucket is not needed here either. */
   private static final String UNUSED =
       "SELECT value FROM json_each(?) WHERE NOT EXISTS (SELECT 1 FROM file_uses WHERE digest ="
-          + " unhex(value))";
+          + " unhex(value)) OR EXISTS (SELECT 1 FROM blobs WHERE digest = unhex(value) AND complete"
+          + " = 1 AND kept_until >= 0)";
 
   private final Database database;
   private final FileFolder folder;
@@ -108,7 +111,7 @@ final class FolderBlobs implements BlobStore {
     }
   }
 
-  private boolean isBackupRunning() {
+  boolean isBackupRunning() {
     long begunAt = folder.root().resolve(BACKUP_MARK).toFile().lastModified();
     return System.currentTimeMillis() - begunAt < MAX_BACKUP_TIME.toMillis();
   }

@@ -363,14 +363,13 @@ CREATE TABLE peer_names (
   departed  INTEGER NOT NULL  -- 1 for a machine that has left its pool
 ) ${clustered};
 
--- only: postgresql
-
--- The copies of blobs, which the class PostgresBlobs explains. SQLite has its blobs in a folder.
+-- The copies of blobs, which the class SqlBlobs explains. Without a bucket, SQLite has its blobs in a folder instead.
 CREATE TABLE blobs (
   id         ${bytes} NOT NULL PRIMARY KEY,
   digest     ${bytes} NOT NULL,
   size       BIGINT   NOT NULL,
-  complete   INTEGER  NOT NULL, -- 1 once it has all its parts
+  complete   INTEGER  NOT NULL, -- 1 once it has all its parts, and 2 if an object was missing or damaged
+  in_bucket  INTEGER  NOT NULL DEFAULT 0, -- 1 if they are objects in the bucket, and 0 if they are rows
   kept_until BIGINT   NOT NULL  -- even without a use, in milliseconds since 1970; -1 once its deletion has begun
 );
 CREATE INDEX blobs_by_digest ON blobs (digest, id);
@@ -382,6 +381,8 @@ CREATE TABLE blob_parts (
   part     ${bytes} NOT NULL, -- 131 072 bytes, except for the last
   PRIMARY KEY (copy_id, place)
 );
+
+-- only: postgresql
 
 -- The jobs for people and their reports. No peer reads this view.
 CREATE VIEW job_overview AS

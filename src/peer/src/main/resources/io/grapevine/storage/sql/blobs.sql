@@ -1,22 +1,22 @@
--- The statements of PostgresBlobs. The head of jobs/jobs.sql explains the form of this file.
+-- The statements of SqlBlobs. The head of jobs/jobs.sql explains the form of this file.
 
 -- name: in_an_hour
-CAST(extract(epoch FROM clock_timestamp()) * 1000 AS BIGINT) + 3600000
+${nowMillis} + 3600000
 
 -- name: usable
 complete = 1 AND kept_until >= 0
 
 -- name: lock_present
 -- This lock conflicts only with a deletion. A row whose time another writer is setting is skipped, so no two can deadlock.
-WITH present AS MATERIALIZED (SELECT id, digest FROM blobs WHERE digest ${anyOf} AND ${usable} FOR KEY SHARE),
+WITH present AS MATERIALIZED (SELECT id, digest, in_bucket FROM blobs WHERE digest ${anyOf} AND ${usable} FOR KEY SHARE),
 free AS MATERIALIZED (SELECT id FROM blobs WHERE id ${in SELECT id FROM present} AND ${usable} FOR NO KEY UPDATE SKIP LOCKED)
 
 -- name: protect
 ${lock_present}, changed AS (UPDATE blobs SET kept_until = ${in_an_hour} WHERE id ${in SELECT id FROM free})
-SELECT digest FROM present
+SELECT digest, in_bucket FROM present
 
 -- name: insert_copy
-INSERT INTO blobs (id, digest, size, complete, kept_until) VALUES (?, ?, ?, ?, 0) ON CONFLICT DO NOTHING
+INSERT INTO blobs (id, digest, size, complete, in_bucket, kept_until) VALUES (?, ?, ?, ?, ?, 0) ON CONFLICT DO NOTHING
 
 -- name: insert_part
 INSERT INTO blob_parts (copy_id, place, checksum, part) VALUES (?, ?, ?, ?) ON CONFLICT DO NOTHING
@@ -27,21 +27,31 @@ UPDATE blobs SET complete = ?, kept_until = ${in_an_hour} WHERE id = ? AND kept_
 -- name: require
 -- From now on the row of the job protects the blob.
 ${lock_present}, changed AS (UPDATE blobs SET kept_until = 0 WHERE id ${in SELECT id FROM free} AND kept_until > 0)
-SELECT digest FROM present
+SELECT digest, in_bucket FROM present
+
+-- name: protect_alone
+-- SQLite has one writer, and so needs no locks.
+UPDATE blobs SET kept_until = ${in_an_hour} WHERE digest ${anyOf} AND ${usable} RETURNING digest, in_bucket
+
+-- name: require_alone
+UPDATE blobs SET kept_until = 0 WHERE digest ${anyOf} AND ${usable} RETURNING digest, in_bucket
 
 -- name: find_copy
 SELECT id FROM blobs WHERE digest = ? AND size = ? AND ${usable} LIMIT 1
 
 -- name: read_part
-SELECT id, checksum, coalesce(part, '') AS part FROM (${find_copy}) found LEFT JOIN blob_parts ON copy_id = id AND place = ?
+SELECT id, in_bucket, checksum, part FROM (
+  SELECT id, in_bucket FROM blobs WHERE digest = ? AND size = ? AND complete > 0 AND kept_until >= 0 ORDER BY complete, in_bucket LIMIT 1) found
+LEFT JOIN blob_parts ON copy_id = id AND place = ?
 
 -- name: unused
-(kept_until < 0 OR (kept_until < ${in_an_hour} - 3600000 AND (complete = 0
+(kept_until < 0 OR (kept_until < ${nowMillis} AND (complete = 0
   OR (SELECT 1 FROM file_uses WHERE digest = blobs.digest LIMIT 1) IS NULL
-  OR (SELECT 1 FROM blobs other WHERE digest = blobs.digest AND id < blobs.id AND ${usable} LIMIT 1) IS NOT NULL)))
+  OR (SELECT 1 FROM blobs other WHERE digest = blobs.digest AND (complete, in_bucket, id) < (blobs.complete, blobs.in_bucket, blobs.id)
+    AND ${usable} LIMIT 1) IS NOT NULL)))
 
 -- name: unused_copies
-SELECT id, size FROM blobs WHERE ${unused} LIMIT 10000
+SELECT id, size, in_bucket FROM blobs WHERE ${unused} LIMIT 10000
 
 -- name: lock_copy
 SELECT 1 FROM blobs WHERE id = ? ${skipLocked}
@@ -51,6 +61,10 @@ UPDATE blobs SET kept_until = -1 WHERE id = ? AND ${unused}
 
 -- name: drop_copy
 UPDATE blobs SET kept_until = -1 WHERE id = ? AND complete = ?
+
+-- name: distrust_copy
+-- An object may only be missing until a restore is over, so its copy stays readable. The next writer makes a new one.
+UPDATE blobs SET complete = 2 WHERE id = ? AND complete = ?
 
 -- name: delete_parts
 DELETE FROM blob_parts WHERE copy_id = ? AND place < ?

@@ -1,5 +1,6 @@
 package io.grapevine.network.membership;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -13,6 +14,7 @@ import io.grapevine.libp2p.host.DialException;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pnet.PreSharedKey;
@@ -32,12 +34,17 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Hosts with private networks, over TCP. */
 @Tag("slow")
@@ -45,6 +52,7 @@ class MembershipTest {
   private static final Duration SOON = Duration.ofSeconds(30);
   private static final Rights RENDER = Rights.parse(",render");
   private static final Rights GPUS = Rights.parse("gpus,embed");
+  private static final String SECRET = "0123456789abcdefghijklmnopqrstuv";
 
   @TempDir private Path folder;
 
@@ -367,18 +375,19 @@ class MembershipTest {
     Invitation used = anna.membership.invite(Rights.FULL);
     Machine bert = joined("bert", used);
 
-    assertThat(JoinClient.hasRedeemed(used, bert.id(), bert.file)).isTrue();
-    assertThat(JoinClient.hasRedeemed(anna.membership.invite(Rights.FULL), bert.id(), bert.file))
+    assertThat(JoinClient.rejoin(used, bert.id(), bert.file)).isTrue();
+    assertThat(JoinClient.rejoin(anna.membership.invite(Rights.FULL), bert.id(), bert.file))
         .isFalse();
     assertThat(JoinClient.hasJoined(bert.id(), bert.file)).isTrue();
     assertThat(JoinClient.hasJoined(anna.id(), anna.file)).isFalse();
   }
 
   @Test
-  void invitationWithOnlyTheKeyIsNotForTheSameNetwork() throws Exception {
+  void invitationWithTheSameKeyAndAnotherListIsNotForTheSameNetwork() throws Exception {
     Machine anna = founder();
     Invitation real = anna.membership.invite(Rights.FULL);
-    Invitation forged = new Invitation(real.key(), real.inviter(), real.addresses(), null);
+    var ticket = new Invitation.Ticket(Digest.of(new byte[0]), real.ticket().secret(), false);
+    Invitation forged = new Invitation(real.key(), real.inviter(), real.addresses(), ticket);
 
     assertThat(JoinClient.isMember(real, anna.id(), anna.file)).isTrue();
     assertThat(JoinClient.isMember(forged, anna.id(), anna.file)).isFalse();
@@ -404,16 +413,16 @@ class MembershipTest {
   }
 
   @Test
-  void networkWithAGivenKeyInvitesWithThatKeyAndCannotRemove() throws Exception {
-    KeyPair keys = KeyPair.generate(random);
-    Membership given = Membership.unlisted(keys, List.of(PreSharedKey.generate(random)));
-    Machine anna = start("anna", keys, file("unused"), given);
-    Machine bert = invited("bert", anna);
+  void networkWithAGivenKeyCanNeitherInviteNorRemove() throws Exception {
+    PreSharedKey key = PreSharedKey.generate(random);
+    Machine anna = given("anna", key);
+    Machine bert = given("bert", key);
 
     bert.connect(anna);
 
-    assertThat(bert.membership.invite(Rights.FULL).ticket()).isNull();
-    assertThatThrownBy(() -> given.remove(bert.id())).hasMessageContaining("key-file");
+    assertThatThrownBy(() -> anna.membership.invite(Rights.FULL))
+        .hasMessageContaining("secret-file");
+    assertThatThrownBy(() -> anna.membership.remove(bert.id())).hasMessageContaining("key-file");
   }
 
   @Test
@@ -434,7 +443,7 @@ class MembershipTest {
   @Test
   void proofOfAnInvitationIsOfNoUseToAnotherPeer() throws Exception {
     Machine anna = founder();
-    Digest secret = requireNonNull(anna.membership.invite(Rights.FULL).ticket()).secret();
+    Digest secret = anna.membership.invite(Rights.FULL).ticket().secret();
     PeerId bert = KeyPair.generate(random).peerId();
     Digest proof = Membership.proof(Digest.of(secret.toBytes()), bert);
 
@@ -479,7 +488,7 @@ class MembershipTest {
     carl.connect(anna);
     assertThatThrownBy(() -> anna.membership.remove(bert.id())).hasMessageContaining("whole pool");
 
-    anna.membership.remove(requireNonNull(gpus.ticket()).poolKey().peerId());
+    anna.membership.remove(gpus.ticket().poolKey().peerId());
 
     await()
         .atMost(SOON)
@@ -494,7 +503,7 @@ class MembershipTest {
   @Test
   void keyOfAPoolIsNoMemberAndCannotRedeemAnInvitation() throws Exception {
     Machine anna = founder();
-    KeyPair pool = requireNonNull(anna.membership.invite(GPUS).ticket()).poolKey();
+    KeyPair pool = anna.membership.invite(GPUS).ticket().poolKey();
     Invitation single = anna.membership.invite(RENDER);
 
     assertThatThrownBy(() -> JoinClient.join(single, pool, file("evil")))
@@ -524,8 +533,7 @@ class MembershipTest {
     await().atMost(SOON).until(() -> anna.host.isConnected(stays.id()));
     for (int number = 0; number < 1_000; number++) {
       PeerId visitor = PeerId.ofPublicKey(("visitor-" + number).getBytes(UTF_8));
-      anna.membership.learn(
-          visitor, List.of(MemberList.poolProof(requireNonNull(gpus.ticket()), visitor)));
+      anna.membership.learn(visitor, List.of(MemberList.poolProof(gpus.ticket(), visitor)));
       anna.names.heard(visitor, "visitor-" + number, now);
     }
     assertThat(anna.membership.members()).hasSize(1_002);
@@ -571,6 +579,140 @@ class MembershipTest {
     assertThat(again.bootstrapAddresses()).containsExactly(named);
   }
 
+  @Test
+  void poolSurvivesANewAddressOfItsInviter() throws Exception {
+    Machine anna = founder();
+    Invitation old = anna.membership.invite(GPUS);
+    Machine kept = joined("kept", old);
+    Machine moved = restart(anna);
+
+    Invitation renewed = moved.membership.invite(GPUS);
+
+    assertThat(renewed).isEqualTo(at(moved, old));
+    assertThat(list(moved).statements()).hasSize(2);
+    assertThatThrownBy(() -> moved.membership.invite(Rights.parse("gpus,render")))
+        .hasMessageContaining("grapevine allow");
+    joined("fresh", renewed).connect(moved);
+    assertThat(JoinClient.rejoin(renewed, kept.id(), kept.file)).isTrue();
+    assertThat(restart(kept).membership.bootstrapAddresses()).containsExactly(moved.address());
+  }
+
+  @Test
+  void invitationOfARemovedPoolStaysVoidWhenItsNameIsReused() throws Exception {
+    Machine anna = founder();
+    Invitation old = anna.membership.invite(GPUS);
+    anna.membership.remove(old.ticket().poolKey().peerId());
+
+    joined("bert", anna.membership.invite(GPUS)).connect(anna);
+
+    assertThatThrownBy(() -> joined("evil", old)).hasMessageContaining("was removed");
+  }
+
+  @Test
+  void podsHaveFullRightsAddNoStatementAndCannotBeRemoved() throws Exception {
+    Machine first = pod("first");
+    for (String store : List.of("second", "second", "third")) {
+      Machine other = pod(store);
+      other.connect(first);
+
+      assertThat(first.membership.rightsOf(other.id())).contains(Rights.FULL);
+      assertThat(other.membership.rightsOf(first.id())).contains(Rights.FULL);
+      assertThat(list(other).statements()).hasSize(1).isEqualTo(list(first).statements());
+      assertThatThrownBy(() -> first.membership.remove(other.id())).hasMessageContaining("Stop it");
+      assertThatThrownBy(other.membership::leave).hasMessageContaining("Stop the peer");
+      other.host.close();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"/dns/localhost", "/dns/127.0.0.1"})
+  void clusterInvitesOnlyWithAnOutsideAddress(String name) throws Exception {
+    Machine pod = pod("pod");
+    pod.membership.useOutsideAddresses(List.of());
+    assertThatThrownBy(() -> pod.membership.invite(GPUS)).hasMessageContaining("outside-addresses");
+    assertThat(pod.membership.pools()).isEmpty();
+    Multiaddr outside = Multiaddr.parse(name + "/tcp/" + pod.address().tcpPort().orElseThrow());
+    pod.membership.useOutsideAddresses(List.of(outside));
+
+    Machine bert = joined("bert", Invitation.parse(pod.membership.invite(RENDER).toLine()));
+
+    assertThat(bert.membership.bootstrapAddresses()).containsExactly(outside);
+    assertThat(bert.host.connect(outside, SOON)).isEqualTo(pod.id());
+  }
+
+  @Test
+  void invitationOfAClusterHasNothingThatSignsForADelegate() throws Exception {
+    Machine pod = pod("pod");
+    Invitation invitation = pod.membership.invite(GPUS);
+    Machine evil = joined("evil", invitation);
+    byte[] line =
+        Base64.getUrlDecoder().decode(invitation.toLine().substring(Invitation.PREFIX.length()));
+    assertThat(new String(line, ISO_8859_1)).doesNotContain(SECRET);
+
+    for (int start = 0; start + 32 <= line.length; start++) {
+      KeyPair guess = KeyPair.fromSeed(Arrays.copyOfRange(line, start, start + 32));
+      List<Statement> forged = List.of(list(evil).delegate(guess, evil.id()));
+      assertThatThrownBy(() -> pod.membership.learn(evil.id(), forged))
+          .isInstanceOf(MalformedException.class);
+    }
+    pod.membership.learn(evil.id(), pod.membership.delegations(false));
+
+    assertThat(pod.membership.rightsOf(evil.id())).contains(GPUS);
+  }
+
+  @Test
+  void removalInAClusterReachesPodsWithOtherStoresAndLaterOnes() throws Exception {
+    Machine requester = pod("requester");
+    Machine worker = pod("worker");
+    Machine bert = invited("bert", requester);
+    bert.connect(worker);
+    worker.connect(requester);
+
+    requester.membership.remove(bert.id());
+
+    await().atMost(SOON).until(() -> bert.host.connectedPeers().isEmpty());
+    Machine later = pod("later");
+    later.connect(worker);
+    await().atMost(SOON).until(() -> list(later).isRemoved(bert.id()));
+  }
+
+  @Test
+  void connectedPodsAreNotDisplacedByAThousandFormerOnes() throws Exception {
+    Machine pod = pod("pod");
+    Machine stays = pod("stays");
+    pod.connect(stays);
+    KeyPair founder = new ClusterSecret(SECRET).founder();
+    List<Statement> former =
+        IntStream.range(0, 1_001)
+            .mapToObj(number -> PeerId.ofPublicKey(("pod-" + number).getBytes(UTF_8)))
+            .map(id -> list(pod).delegate(founder, id))
+            .toList();
+
+    // Any member can collect these statements, and replay them in one message.
+    pod.membership.learn(stays.id(), former);
+
+    assertThat(pod.membership.isMember(stays.id())).isTrue();
+    assertThat(pod.membership.delegations(true)).hasSize(2);
+  }
+
+  /** A peer of the cluster with a new identity. Those of the same name have the same store. */
+  private Machine pod(String name) throws Exception {
+    ClusterSecret secret = new ClusterSecret(SECRET);
+    MembershipFile store = file(name);
+    if (Files.notExists(store.path())) {
+      store.write(secret.firstState());
+    }
+    Machine pod =
+        start(
+            name, KeyPair.generate(random), store, Membership.ofCluster(secret, store, () -> now));
+    pod.membership.useOutsideAddresses(pod.host.addresses());
+    return pod;
+  }
+
+  private static MemberList list(Machine machine) {
+    return requireNonNull(machine.membership.state().list());
+  }
+
   private Machine given(String name, PreSharedKey... keys) throws Exception {
     KeyPair identity = KeyPair.generate(random);
     return start(name, identity, file(name), Membership.unlisted(identity, List.of(keys)));
@@ -610,7 +752,7 @@ class MembershipTest {
 
   /** A restarted machine has another port here. */
   private static Invitation at(Machine inviter, Invitation old) {
-    return new Invitation(old.key(), old.inviter(), inviter.host.addresses(), old.ticket());
+    return old.at(inviter.host.addresses());
   }
 
   private Machine restart(Machine machine) throws Exception {

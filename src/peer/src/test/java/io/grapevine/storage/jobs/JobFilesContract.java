@@ -97,6 +97,8 @@ abstract class JobFilesContract {
 
   abstract String url();
 
+  void configure(Database opened) {}
+
   /** The digest of each copy of a blob that takes room in the store. */
   abstract List<Digest> copies();
 
@@ -110,6 +112,7 @@ abstract class JobFilesContract {
   @BeforeEach
   void start() throws IOException {
     database = Database.open(DatabaseConfig.of(url()).withFolder(directory.resolve("files")));
+    configure(database);
     store = JobStores.open(database, identity.peerId(), config(PLENTY), InstantSource.system());
     HandlerCatalog catalog = new HandlerCatalog(List.of(new Handler()));
     Map<WorkType, Integer> slots = Map.of(TYPE, 8);
@@ -574,7 +577,7 @@ abstract class JobFilesContract {
         peer.id(), backend, backend.tables, backend.trees, peer.coordination.childPolicy(), clock);
   }
 
-  private void restart() throws IOException {
+  void restart() throws IOException {
     stop();
     start();
   }

@@ -65,7 +65,7 @@ class PostgresBacklogTest {
   private static final String FILES =
       """
       INSERT INTO file_uses SELECT id, CASE WHEN due_at % 2 = 0 THEN id(7) ELSE id END, 'RESULT', client, 1, '', 1 FROM jobs;
-      INSERT INTO blobs SELECT DISTINCT digest, digest, 1, 1, 0 FROM file_uses;
+      INSERT INTO blobs SELECT DISTINCT digest, digest, 1, 1, 0, 0 FROM file_uses;
       INSERT INTO blob_parts SELECT id, 0, 0, '' FROM blobs
       """;
 

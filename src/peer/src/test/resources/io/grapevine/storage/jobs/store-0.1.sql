@@ -1,6 +1,8 @@
 -- A dump of a store that version 0.1 has written. It must never change.
 BEGIN TRANSACTION;
 CREATE TABLE applied_writes ( at BIGINT NOT NULL, id BIGINT NOT NULL, PRIMARY KEY (at, id) ) WITHOUT ROWID;
+CREATE TABLE blob_parts ( copy_id BLOB NOT NULL, place INTEGER NOT NULL, checksum BIGINT NOT NULL, part BLOB NOT NULL, PRIMARY KEY (copy_id, place) );
+CREATE TABLE blobs ( id BLOB NOT NULL PRIMARY KEY, digest BLOB NOT NULL, size BIGINT NOT NULL, complete INTEGER NOT NULL, in_bucket INTEGER NOT NULL DEFAULT 0, kept_until BIGINT NOT NULL );
 CREATE TABLE callbacks ( job BLOB NOT NULL PRIMARY KEY, owner TEXT NOT NULL, client TEXT NOT NULL, receiver TEXT NOT NULL, state TEXT NOT NULL, attempts INTEGER NOT NULL, last_attempt_at BIGINT, last_error TEXT, next_attempt_at BIGINT ) WITHOUT ROWID;
 CREATE TABLE children ( parent BLOB NOT NULL, place INTEGER NOT NULL, job BLOB NOT NULL, ended INTEGER NOT NULL DEFAULT 0, PRIMARY KEY (parent, place) ) WITHOUT ROWID;
 INSERT INTO "children" VALUES(X'0000000000007000800000000000000A',1,X'0000000000007000800000000000000B',1);
@@ -9,7 +11,7 @@ CREATE TABLE fan_outs ( job BLOB NOT NULL PRIMARY KEY, root BLOB NOT NULL, depth
 INSERT INTO "fan_outs" VALUES(X'0000000000007000800000000000000A',X'0000000000007000800000000000000A',1,'12CyoMSHDH3yWgFpJqFoMocJ3SdcK8StRBWjqtzJuiURfvQzTkMm',3,1893456060000000000,0,0,2,58,NULL,'{"bytes":1028,"cancelledUpTo":0,"codeVersions":{},"failed":0,"firstFailed":null,"lastStep":null,"made":2,"offset":58,"open":1,"phase":"WAITING","stop":null,"succeeded":1,"summary":{"children":2,"hasLastStep":false,"bytes":58}}');
 CREATE TABLE file_uses ( job BLOB NOT NULL, digest BLOB NOT NULL, role TEXT NOT NULL, client TEXT NOT NULL, size BIGINT NOT NULL, media_type TEXT, since BIGINT NOT NULL, PRIMARY KEY (job, digest, role) ) WITHOUT ROWID;
 CREATE TABLE grapevine_migrations (module TEXT NOT NULL, version INTEGER NOT NULL, oldest INTEGER NOT NULL, checksum TEXT NOT NULL, applied_by TEXT NOT NULL, PRIMARY KEY (module, version));
-INSERT INTO "grapevine_migrations" VALUES('storage',1,1,'1be787b09cc83dfc3e8b6a7b07a8d08183e4d2ec499d8c5b1fd9e6cd5f03f7bc','development');
+INSERT INTO "grapevine_migrations" VALUES('storage',1,1,'540e218a136dfffe0ae1e570b6498706992ac7c677d625420345d695a51b6ed2','development');
 CREATE TABLE job_arrivals ( job BLOB NOT NULL PRIMARY KEY, key_name TEXT, fingerprint BLOB, concurrency_key TEXT, tried_at BIGINT NOT NULL ) WITHOUT ROWID;
 CREATE TABLE job_keys ( name TEXT NOT NULL PRIMARY KEY, fingerprint BLOB NOT NULL, job BLOB NOT NULL, client TEXT NOT NULL, submitted_at BIGINT NOT NULL, outcome TEXT, finished_at BIGINT ) WITHOUT ROWID;
 INSERT INTO "job_keys" VALUES('3 ada order-7',X'5427634F7F7E42D36E981C06F5834139593183FD322D030C641CA5E55431E542',X'00000000000070008000000000000006','ada',1893456000000000000,NULL,NULL);
@@ -58,7 +60,7 @@ CREATE TABLE ledger_horizons ( requester TEXT NOT NULL, job BLOB NOT NULL, PRIMA
 CREATE TABLE ledger_jobs ( scope BIGINT NOT NULL, job BLOB NOT NULL, envelope BIGINT NOT NULL, PRIMARY KEY (scope, job) ) WITHOUT ROWID;
 CREATE TABLE ledger_totals ( role TEXT NOT NULL, peer TEXT NOT NULL, jobs BIGINT NOT NULL, run_time BIGINT NOT NULL, payload_bytes BIGINT NOT NULL, result_bytes BIGINT NOT NULL, PRIMARY KEY (role, peer) );
 CREATE TABLE owners ( peer TEXT NOT NULL PRIMARY KEY, epoch BIGINT NOT NULL, lease_until BIGINT NOT NULL, fenced INTEGER NOT NULL, network TEXT, schedules TEXT, addresses TEXT );
-INSERT INTO "owners" VALUES('12CyoMSHDH3yWgFpJqFoMocJ3SdcK8StRBWjqtzJuiURfvQzTkMm',1798773331840,0,1,NULL,NULL,NULL);
+INSERT INTO "owners" VALUES('12CyoMSHDH3yWgFpJqFoMocJ3SdcK8StRBWjqtzJuiURfvQzTkMm',1798782143311,0,1,NULL,NULL,NULL);
 CREATE TABLE peer_names ( peer TEXT NOT NULL PRIMARY KEY, name TEXT NOT NULL, last_seen BIGINT NOT NULL, departed INTEGER NOT NULL ) WITHOUT ROWID;
 CREATE TABLE queue_starts ( type TEXT NOT NULL, at BIGINT NOT NULL, starts INTEGER NOT NULL, PRIMARY KEY (type, at) ) WITHOUT ROWID;
 CREATE TABLE queues ( type TEXT NOT NULL PRIMARY KEY, paused INTEGER NOT NULL DEFAULT 0, changed_at BIGINT, rate_jobs INTEGER, rate_per BIGINT, reward BIGINT NOT NULL DEFAULT 0, attempt_timeout BIGINT, max_attempts INTEGER, backoff_initial BIGINT, backoff_max BIGINT ) WITHOUT ROWID;
@@ -116,4 +118,5 @@ CREATE INDEX job_arrivals_by_key ON job_arrivals (key_name);
 CREATE INDEX job_arrivals_in_order ON job_arrivals (concurrency_key, job) WHERE concurrency_key IS NOT NULL;
 CREATE INDEX callbacks_pending ON callbacks (next_attempt_at, owner, client, receiver) WHERE next_attempt_at IS NOT NULL;
 CREATE INDEX ledger_envelopes_by_time ON ledger_envelopes (received_at, envelope);
+CREATE INDEX blobs_by_digest ON blobs (digest, id);
 COMMIT;

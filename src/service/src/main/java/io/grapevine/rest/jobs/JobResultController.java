@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.JoinedResults;
+import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.Job;
@@ -199,8 +200,8 @@ final class JobResultController {
       }
     } catch (DamagedDataException damaged) {
       throw new UncheckedIOException(damaged);
-    } catch (IOException _) {
-      // If the error persists, it surfaces when the body is written.
+    } catch (IOException unavailable) {
+      throw new StoreAccessException("a file cannot be read", unavailable);
     }
   }
 

@@ -2,22 +2,28 @@ package io.grapevine.rest.model;
 
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.membership.Invitation;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A line that lets a machine join. */
 public record InvitationView(String line, boolean singleUse, @Nullable String warning) {
 
-  public static InvitationView of(Invitation invitation) {
+  /** Warns only of the peer's own addresses, because any others were configured on purpose. */
+  public static InvitationView of(Invitation invitation, List<String> own) {
 
-    boolean isLocal = invitation.addresses().stream().allMatch(InvitationView::isOfOneMachine);
+    boolean isLocal =
+        invitation.addresses().stream()
+            .allMatch(
+                it ->
+                    isOfOneMachine(it) && own.stream().anyMatch(mine -> mine.startsWith(it + "/")));
     return new InvitationView(
         invitation.toLine(),
-        invitation.ticket() != null && !invitation.ticket().isPool(),
+        !invitation.ticket().isPool(),
         isLocal
             ? "Other machines may not reach this peer. The line has only addresses that belong to"
                 + " one machine or its containers: "
                 + invitation.addresses()
-                + ". Set grapevine.network.announce, and invite again."
+                + ". Set grapevine.network.outside-addresses, and invite again."
             : null);
   }
 

@@ -65,7 +65,7 @@ final class MemberController {
   @ResponseStatus(HttpStatus.CREATED)
   InvitationView invite(@RequestBody(required = false) @Nullable RightsRequest request)
       throws MembershipException {
-    return InvitationView.of(members.invite(rights(request)));
+    return InvitationView.of(members.invite(rights(request)), service.network().addresses());
   }
 
   @PutMapping("/members/{peerId}/types")
@@ -128,11 +128,10 @@ final class MemberController {
     Instant recently = Instant.now().minus(MAX_ABSENCE);
     return new Members(
         members.members().stream()
-            // With a fixed key nobody is invited or removed, and each replaced pod would stay for
-            // ever.
+            // Each replaced pod would otherwise stay for ever.
             .filter(
                 peer ->
-                    !administrators.isEmpty()
+                    members.needsInvitation(peer)
                         || peer.equals(self)
                         || connected.contains(peer)
                         || names.lastSeen(peer).filter(recently::isBefore).isPresent())

@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.MethodParameter;
+import org.springframework.core.NestedExceptionUtils;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.http.MediaType;
@@ -105,7 +106,15 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
   }
 
   @ExceptionHandler
-  @Nullable ResponseEntity<Object> unexpected(Exception cause, WebRequest request) {
+  @Nullable ResponseEntity<Object> unexpected(Exception cause, ServletWebRequest request)
+      throws IOException {
+    // A stream wraps the outage of a bucket, perhaps after a part of the body has been buffered.
+    if (NestedExceptionUtils.getRootCause(cause) instanceof StoreAccessException outage) {
+      HttpServletResponse response = requireNonNull(request.getResponse());
+      response.resetBuffer();
+      refused(outage, request.getRequest(), response);
+      return null;
+    }
     if (DisconnectedClientHelper.isClientDisconnectedException(cause)) {
       return null;
     }

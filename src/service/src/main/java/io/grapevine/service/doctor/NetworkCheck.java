@@ -204,7 +204,7 @@ record NetworkCheck(
    */
   private String adviceOnNewAddress(Optional<PeerId> peer) {
     List<PeerId> administrators = membership.administrators();
-    if (peer.isEmpty() || administrators.isEmpty()) {
+    if (peer.filter(membership::needsInvitation).isEmpty()) {
       return "If it has a new address, correct grapevine.network.bootstrap. Both need the same"
           + " network key.";
     }
@@ -373,10 +373,11 @@ record NetworkCheck(
   /** Without a list of members, the former identity of a machine cannot be removed. */
   private List<Finding> namesakes() {
     Set<PeerId> on = on();
-    boolean isListed = !membership.administrators().isEmpty();
     on.add(host.peerId());
     Map<Optional<String>, List<PeerId>> byName =
-        (isListed ? membership.members() : on).stream().collect(groupingBy(names::find));
+        membership.members().stream()
+            .filter(it -> on.contains(it) || membership.needsInvitation(it))
+            .collect(groupingBy(names::find));
     List<Finding> found = new ArrayList<>();
     for (List<PeerId> bearers : byName.values()) {
       if (bearers.size() > 1 && names.find(bearers.getFirst()).isPresent()) {

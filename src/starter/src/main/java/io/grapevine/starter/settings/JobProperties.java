@@ -3,7 +3,6 @@ package io.grapevine.starter.settings;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.StoreLimits;
 import io.grapevine.coordination.StoredQueue.Size;
-import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.queue.JobQueueLimits;
@@ -35,8 +34,6 @@ import org.springframework.util.unit.DataSize;
  * @param keepAllOutcomes whether a peer that is only a worker subscribes to the outcomes and stores
  *     them, as a requester does
  * @param drainLimit longest wait for running work when the peer stops
- * @param remoteTypes the only work types for peers that do not use this store, unless their
- *     invitations name types. It is meant for a network with a shared key
  */
 @ConfigurationProperties("grapevine.jobs")
 public record JobProperties(
@@ -53,8 +50,7 @@ public record JobProperties(
     @Bounds(min = 1, max = 1_000_000) @DefaultValue("10000") int clientRate,
     @Bounds(min = 1) @DefaultValue("200000") int outcomesKept,
     @DefaultValue("false") boolean keepAllOutcomes,
-    @Bounds(min = 0) @DefaultValue("20s") Duration drainLimit,
-    @DefaultValue Set<WorkType> remoteTypes) {
+    @Bounds(min = 0) @DefaultValue("20s") Duration drainLimit) {
   /** Longest time to reach a worker and get its answer to an award. */
   private static final Duration DIAL_LIMIT = Duration.ofSeconds(3);
 

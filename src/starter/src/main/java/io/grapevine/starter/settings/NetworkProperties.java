@@ -7,6 +7,8 @@ import io.grapevine.membership.Invitation;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -17,14 +19,17 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param listen addresses at which this peer listens for others
  * @param announce addresses at which others can reach this peer, if they differ from listen, as
  *     behind NAT
+ * @param outsideAddresses addresses for invitations, such as that of a load balancer in front of a
+ *     cluster; by default those of this peer
  * @param bootstrap addresses of peers to join, such as /ip4/10.0.0.5/tcp/4001; a /dns4 or /dns6
  *     name may stand for many peers, and /dnsaddr for those in its TXT records
  * @param mdns whether to find peers on the local network by multicast DNS
  * @param portMapping whether to ask the router by UPnP to forward a port to this peer; never in a
  *     network without a key, or with announce
- * @param keyFile file with the key of the private network, in the format of libp2p's swarm.key;
- *     created if it does not exist; it has two keys while one replaces the other; by default the
- *     key comes with an invitation
+ * @param secretFile file with at least 32 random characters that all peers of a cluster share, and
+ *     that let them invite other machines; created if it does not exist
+ * @param keyFile libp2p's swarm.key, for a network without invitations that other implementations
+ *     can join; created if it does not exist; it has two keys while one replaces the other
  * @param open whether peers may connect without the network's key
  * @param stack the libp2p implementation: grapevine, or jvm-libp2p in a jar that was built with
  *     that Maven profile
@@ -35,9 +40,11 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 public record NetworkProperties(
     @DefaultValue("/ip4/0.0.0.0/tcp/4001") List<Multiaddr> listen,
     @DefaultValue List<Multiaddr> announce,
+    @DefaultValue List<Multiaddr> outsideAddresses,
     @DefaultValue List<Multiaddr> bootstrap,
     @DefaultValue("true") boolean mdns,
     @DefaultValue("false") boolean portMapping,
+    @Nullable Path secretFile,
     @Nullable Path keyFile,
     @DefaultValue("false") boolean open,
     @DefaultValue("grapevine") Stack stack,
@@ -52,10 +59,11 @@ public record NetworkProperties(
   }
 
   public NetworkProperties {
-    if (open && keyFile != null) {
+    if (Stream.of(secretFile, keyFile, invitation).filter(Objects::nonNull).count()
+        > (open ? 0 : 1)) {
       throw new IllegalArgumentException(
-          "grapevine.network.open makes the key in grapevine.network.key-file useless; remove one"
-              + " of the two");
+          "grapevine.network.open, secret-file, key-file and invitation each choose a network; keep"
+              + " only one of them");
     }
   }
 
@@ -67,23 +75,16 @@ public record NetworkProperties(
    */
   public Invitation invited() {
     try {
-      Invitation parsed = Invitation.parse(requireNonNull(invitation).strip());
-      if (open || keyFile != null) {
-        throw new StartupException(
-            "grapevine.network.invitation brings its own key. Remove open and key-file.");
-      }
-      return parsed;
+      return Invitation.parse(requireNonNull(invitation)).at(bootstrap);
     } catch (IOException malformed) {
       throw new StartupException(
           "grapevine.network.invitation is damaged. Copy the whole line again.", malformed);
     }
   }
 
-  /** The peers to join. An inviter's id is left out, since it may change with each deployment. */
-  public List<Multiaddr> peersToJoin() {
-    return invitation != null && bootstrap.isEmpty() && invited().ticket() == null
-        ? invited().addresses()
-        : bootstrap;
+  /** Whether a setting brings the key of the network. */
+  public boolean hasKey() {
+    return secretFile != null || keyFile != null || invitation != null;
   }
 
   /** Without the invitation. */

@@ -17,6 +17,9 @@ import org.springframework.util.unit.DataSize;
  * @param user user of the PostgreSQL database
  * @param password password of the PostgreSQL database
  * @param schema schema of the PostgreSQL database that has the tables; grapevine by default
+ * @param bucket where new files are kept instead of in the store: s3://BUCKET/PREFIX at Amazon, or
+ *     https://HOST/BUCKET/PREFIX at any S3-compatible server; credentials come from the usual
+ *     places of the AWS SDK
  * @param lease silence of a requester after which others on the same database resume its jobs
  * @param keptFor how long jobs that have succeeded are kept
  * @param deadKeptFor how long jobs that have ended without success are kept
@@ -31,6 +34,7 @@ public record StorageProperties(
     @Nullable String user,
     @Nullable String password,
     @Nullable String schema,
+    @Nullable String bucket,
     @Bounds(min = 1000) @DefaultValue("15s") Duration lease,
     @Bounds(min = 1) @DefaultValue("30d") Duration keptFor,
     @Bounds(min = 1) @DefaultValue("30d") Duration deadKeptFor,

@@ -1,0 +1,415 @@
+package io.grapevine.storage.sql;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+
+import io.grapevine.coordination.machine.BlobFile;
+import io.grapevine.job.JobId;
+import io.grapevine.job.data.Blob;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.DamagedDataException;
+import io.grapevine.job.data.Digest;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.dao.DataAccessException;
+
+/**
+ * The blobs of a PostgreSQL store, and of any store that has a {@link Bucket}. They are in parts,
+ * so that no statement has to hold a whole one, and each part has a checksum. The statements are in
+ * {@code blobs.sql}.
+ *
+ * <p>A row of {@code blobs} is one <em>copy</em>. Writers never wait for each other, so a digest
+ * can have several, of which all but one are deleted later. A reader takes each part from any
+ * complete copy.
+ *
+ * <p>The parts of a copy are either rows or objects in the bucket. Its row is written before the
+ * first object and deleted after the last one, so a crash leaves no object that the store does not
+ * know.
+ */
+final class SqlBlobs implements BlobStore {
+  private static final Logger LOG = LoggerFactory.getLogger(SqlBlobs.class);
+
+  /** The size of a part. Changing it would make existing blobs unreadable. */
+  static final int PART_SIZE = 128 << 10;
+
+  /** A smaller blob is not worth a request to the bucket, and a manifest may hold hundreds. */
+  private static final int MIN_OBJECT_SIZE = 16 << 10;
+
+  private static final int PARTS_PER_WRITE = 8;
+  private static final int PARTS_PER_DELETE = 64;
+  private static final int BLOBS_PER_WRITE = 500;
+
+  /** The files of one job are copied side by side, since a small one only waits for round trips. */
+  private static final int COPIES_AT_ONCE = 8;
+
+  /**
+   * The limit on concurrent writes of parts. It is low because all other writes queue behind them.
+   */
+  private static final int WRITES_AT_ONCE = 4;
+
+  /** Stands for the bytes of a part that has no row. */
+  private static final Bytes IN_BUCKET = Bytes.absent(0);
+
+  private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
+
+  private final Database database;
+  private final @Nullable Bucket bucket;
+
+  /** The files that an SQLite store had before its bucket; null on PostgreSQL. */
+  private final @Nullable FolderBlobs earlier;
+
+  private final WriteBatch.ListWrite<Blob> requireAll = this::requireAll;
+  private final Statements sql;
+  private final Semaphore writes = new Semaphore(WRITES_AT_ONCE, true);
+
+  record Part(Digest copy, long checksum, Bytes bytes) {}
+
+  private record Copy(Digest id, long size, boolean isInBucket) {}
+
+  SqlBlobs(Database database, @Nullable Bucket bucket) {
+    this.database = database;
+    this.bucket = bucket;
+    this.earlier = database.dialect() == Dialect.SQLITE ? new FolderBlobs(database) : null;
+    this.sql = new Statements(SqlBlobs.class, "blobs.sql", database.dialect());
+  }
+
+  /** Whether a store has files that only a peer with its bucket can read. */
+  static boolean needsBucket(Database database) {
+    String onlyObjects = database.dialect() == Dialect.SQLITE ? "" : " WHERE in_bucket = 1";
+    return !database
+        .reads()
+        .sql("SELECT 1 FROM blobs" + onlyObjects + " LIMIT 1")
+        .query()
+        .listOfRows()
+        .isEmpty();
+  }
+
+  @Override
+  public boolean isAvailable() {
+    return bucket == null || bucket.works();
+  }
+
+  @Override
+  public void put(JobId job, Stream<Blob> blobs) throws IOException {
+    put(blobs, bucket);
+  }
+
+  private void put(Stream<Blob> blobs, @Nullable Bucket target) throws IOException {
+    for (var lists = blobs.gather(Gatherers.windowFixed(BLOBS_PER_WRITE)).iterator();
+        lists.hasNext(); ) {
+      List<Blob> some = lists.next();
+      Set<Digest> present =
+          await(database.writer().call(batch -> lock(batch, "protect", some, target != null)));
+      try {
+        some.stream()
+            .filter(blob -> present.add(blob.digest()))
+            .gather(
+                Gatherers.mapConcurrent(
+                    COPIES_AT_ONCE,
+                    blob -> copy(blob, blob.size() < MIN_OBJECT_SIZE ? null : target)))
+            .forEach(_ -> {});
+      } catch (UncheckedIOException failed) {
+        throw requireNonNull(failed.getCause());
+      }
+    }
+  }
+
+  @Override
+  public void putList(JobId job, Blob list) throws IOException {
+    put(Stream.of(list), null);
+  }
+
+  /** Makes a copy, and returns its id. */
+  private byte[] copy(Blob blob, @Nullable Bucket target) {
+    byte[] id = idOf(UUID.randomUUID(), blob);
+    Write insert =
+        batch ->
+            batch.add(
+                sql.get("insert_copy"),
+                id,
+                blob.digest().toBytes(),
+                blob.size(),
+                0,
+                target == null ? 0 : 1);
+    try {
+      if (target == null) {
+        copyToRows(id, blob, insert);
+      } else {
+        target.requireWorking();
+        await(database.writer().submit(Write.all(List.of(insert, extend(id, blob, 0)))));
+        for (int first = 0; first < partsOf(blob.size()); first += Bucket.PARTS_PER_OBJECT) {
+          target.write(Digest.ofDigest(id), blob, first);
+          await(database.writer().submit(extend(id, blob, first + Bucket.PARTS_PER_OBJECT)));
+        }
+      }
+      return id;
+    } catch (IOException | RuntimeException failed) {
+      // No other writer can have seen a copy that is incomplete.
+      var _ = database.writer().submit(batch -> batch.add(sql.get("drop_copy"), id, 0));
+      throw failed instanceof IOException checked
+          ? new UncheckedIOException(checked)
+          : (RuntimeException) failed;
+    }
+  }
+
+  private void copyToRows(byte[] id, Blob blob, Write insert) throws IOException {
+    int count = partsOf(blob.size());
+    for (int first = 0; first == 0 || first < count; first += PARTS_PER_WRITE) {
+      writes.acquireUninterruptibly();
+      try {
+        List<Write> rows = new ArrayList<>(first == 0 ? List.of(insert) : List.of());
+        for (int place = first; place < Math.min(count, first + PARTS_PER_WRITE); place++) {
+          Object[] part = row(id, blob, place);
+          rows.add(batch -> batch.add(sql.get("insert_part"), part));
+        }
+        rows.add(extend(id, blob, first + PARTS_PER_WRITE));
+        await(database.writer().submit(Write.all(rows), (long) PARTS_PER_WRITE * PART_SIZE));
+      } finally {
+        writes.release();
+      }
+    }
+  }
+
+  /** Notes that a copy has the parts before an index, and spares it for another hour. */
+  private Write extend(byte[] id, Blob blob, int end) {
+    int isComplete = end >= partsOf(blob.size()) ? 1 : 0;
+    return batch ->
+        batch.addRequired(
+            sql.get("extend_copy"), () -> BlobStore.missing(blob.digest()), isComplete, id);
+  }
+
+  @Override
+  public void insert(WriteBatch batch, JobId job, Blob blob) throws SQLException, IOException {
+    byte[] id = idOf(job.value(), blob);
+    if (batch.execute(sql.get("insert_copy"), id, blob.digest().toBytes(), blob.size(), 1, 0) > 0) {
+      for (int place = 0; place < partsOf(blob.size()); place++) {
+        batch.execute(sql.get("insert_part"), row(id, blob, place));
+      }
+    }
+  }
+
+  private static byte[] idOf(UUID writer, Blob blob) {
+    return Digest.of((writer + " " + blob.digest()).getBytes(UTF_8)).toBytes();
+  }
+
+  static int partsOf(long size) {
+    return (int) Math.ceilDiv(size, PART_SIZE);
+  }
+
+  static byte[] part(Blob blob, int place) throws IOException {
+    try {
+      return blob.bytes().slice((long) place * PART_SIZE, (place + 1L) * PART_SIZE).array();
+    } catch (UncheckedIOException unreadable) {
+      throw requireNonNull(unreadable.getCause());
+    }
+  }
+
+  private static Object[] row(byte[] id, Blob blob, int place) throws IOException {
+    byte[] part = part(blob, place);
+    return new Object[] {id, place, checksum(blob.digest(), place, part), part};
+  }
+
+  /** It includes the digest and the part's index, so that a misplaced part is detected too. */
+  static long checksum(Digest digest, int place, byte[] part) {
+    return Columns.checksum(
+        digest.toBytes(), ByteBuffer.allocate(Integer.BYTES).putInt(place).array(), part);
+  }
+
+  @Override
+  public void require(WriteBatch batch, Blob blob) {
+    batch.gather(requireAll, blob);
+  }
+
+  private void requireAll(WriteBatch batch, List<Blob> blobs) throws SQLException {
+    Set<Digest> present = lock(batch, "require", blobs, true);
+    for (Blob blob : blobs) {
+      if (!present.contains(blob.digest()) && !isEarlier(blob.digest(), blob.size())) {
+        throw BlobStore.missing(blob.digest());
+      }
+    }
+  }
+
+  private boolean isEarlier(Digest digest, long size) {
+    return earlier != null && earlier.contains(digest, size);
+  }
+
+  /** Runs a statement that locks blobs against deletion, and returns those that are there. */
+  private Set<Digest> lock(
+      WriteBatch batch, String statement, List<Blob> blobs, boolean alsoInBucket)
+      throws SQLException {
+    Set<Digest> present = new HashSet<>();
+    var _ =
+        batch.query(
+            sql.get(database.dialect() == Dialect.SQLITE ? statement + "_alone" : statement),
+            (row, _) ->
+                (alsoInBucket || row.getInt("in_bucket") == 0)
+                    && present.add(Columns.digest(row, "digest")),
+            database.dialect().anyDigestOf(blobs.stream().map(Blob::digest).toList()));
+    return present;
+  }
+
+  @Override
+  public boolean contains(Digest digest, long size) {
+    return isEarlier(digest, size)
+        || !database
+            .reads()
+            .sql(sql.get("find_copy"))
+            .params(digest.toBytes(), size)
+            .query()
+            .listOfRows()
+            .isEmpty();
+  }
+
+  @Override
+  public Bytes open(Digest digest, long size) {
+    return Bytes.of(
+        position -> {
+          BlobFile.yieldProcessor();
+          try {
+            byte[] part = checkedPart(digest, size, (int) (position / PART_SIZE));
+            int offset = (int) (position % PART_SIZE);
+            return offset == 0 ? part : Arrays.copyOfRange(part, offset, part.length);
+          } catch (DataAccessException unreachable) {
+            throw new IOException("the store cannot be read", unreachable);
+          }
+        },
+        size);
+  }
+
+  private byte[] checkedPart(Digest digest, long size, int place) throws IOException {
+    Part part =
+        database
+            .reads()
+            .sql(sql.get("read_part"))
+            .params(digest.toBytes(), size, place)
+            .query(
+                (row, _) ->
+                    new Part(
+                        Columns.digest(row, "id"),
+                        row.getLong("checksum"),
+                        row.getInt("in_bucket") == 1
+                            ? IN_BUCKET
+                            : Bytes.wrap(requireNonNullElse(row.getBytes("part"), new byte[0]))))
+            .optional()
+            .orElse(null);
+    if (part == null && isEarlier(digest, size)) {
+      return part(new Blob(requireNonNull(earlier).open(digest, size), digest), place);
+    } else if (part == null) {
+      throw new DamagedDataException("the file " + digest + " is missing");
+    }
+    boolean isInBucket = part.bytes().equals(IN_BUCKET);
+    if (isInBucket) {
+      if (bucket == null) {
+        throw new IOException(
+            "the file is in a bucket, and grapevine.storage.bucket is not set here");
+      }
+      part = bucket.read(part.copy(), size, place);
+    }
+    byte[] copy = part.copy().toBytes();
+    if (part.checksum() != checksum(digest, place, part.bytes().array())) {
+      LOG.error(
+          "The file {} is damaged in the store {}. Check its disk or bucket.",
+          digest,
+          database.name());
+      // This does not wait, since the writer itself reads large lists of files.
+      var _ =
+          database
+              .writer()
+              .submit(
+                  batch -> batch.add(sql.get(isInBucket ? "distrust_copy" : "drop_copy"), copy, 1));
+      throw new DamagedDataException("the file " + digest + " is damaged");
+    }
+    return part.bytes().array();
+  }
+
+  @Override
+  public void deleteUnused(BooleanSupplier mayContinue) {
+    if (earlier != null) {
+      if (earlier.isBackupRunning()) {
+        return;
+      }
+      earlier.deleteUnused(mayContinue);
+    } else {
+      try (Stream<Digest> leftBehind = database.folder().unpinned()) {
+        leftBehind.forEach(database.folder()::deleteUnlessPinned);
+      }
+    }
+    List<Copy> unused =
+        database.scan(
+            sql.get("unused_copies"),
+            (row, _) ->
+                new Copy(
+                    Columns.digest(row, "id"), row.getLong("size"), row.getInt("in_bucket") == 1));
+    unused.stream()
+        .filter(copy -> !copy.isInBucket())
+        .forEach(copy -> deleteRows(copy, mayContinue));
+    unused.stream()
+        .filter(Copy::isInBucket)
+        .takeWhile(_ -> mayContinue.getAsBoolean())
+        .gather(Gatherers.mapConcurrent(COPIES_AT_ONCE, this::deleteObjects))
+        .forEach(_ -> {});
+  }
+
+  private boolean deleteObjects(Copy copy) {
+    Object id = copy.id().toBytes();
+    return bucket != null
+        && bucket.isReadable()
+        && await(database.writer().call(batch -> drop(batch, copy)))
+        && bucket.delete(copy.id(), copy.size())
+        && await(database.writer().call(batch -> batch.execute(sql.get("delete_copy"), id) > 0));
+  }
+
+  private void deleteRows(Copy copy, BooleanSupplier mayContinue) {
+    for (int end = PARTS_PER_DELETE; mayContinue.getAsBoolean(); end += PARTS_PER_DELETE) {
+      int upTo = end;
+      if (!await(database.writer().call(batch -> deleteParts(batch, copy, upTo)))) {
+        break;
+      }
+    }
+  }
+
+  /** Hides a copy from readers and writers if it is still unused, and returns whether it was. */
+  private boolean drop(WriteBatch batch, Copy copy) throws SQLException {
+    Object id = copy.id().toBytes();
+    // A write that names the blob locks its row too. The look at the uses is a second statement,
+    // since only that sees what such a write has committed meanwhile.
+    return StoreLock.BLOBS.tryAcquire(batch, database.dialect())
+        && batch.exists(sql.get("lock_copy"), id)
+        && batch.execute(sql.get("drop_if_unused"), id) > 0;
+  }
+
+  /**
+   * Deletes the parts before an index if the copy is still unused. Returns whether more are to go.
+   */
+  private boolean deleteParts(WriteBatch batch, Copy copy, int end) throws SQLException {
+    Object id = copy.id().toBytes();
+    if (!drop(batch, copy)) {
+      return false;
+    }
+    batch.execute(sql.get("delete_parts"), id, end);
+    return (long) end * PART_SIZE < copy.size() || batch.execute(sql.get("delete_copy"), id) == 0;
+  }
+
+  private static <T> T await(CompletableFuture<T> write) {
+    return write.orTimeout(WRITE_LIMIT.toSeconds(), TimeUnit.SECONDS).join();
+  }
+}
