@@ -2,6 +2,7 @@
 # Start:        docker compose up --build --wait
 # More workers: docker compose up --scale worker=4 --wait
 # Variables: GRAPEVINE_IMAGE is the image to build and run. JDK_IMAGE and JRE_IMAGE are the base images of the build.
+# GRAPEVINE_JOIN_HOST is the name or address at which invited machines reach this one. It opens GRAPEVINE_JOIN_PORT, by default 4001.
 name: grapevine
 
 x-peer: &peer
@@ -34,12 +35,15 @@ x-environment: &environment
   GRAPEVINE_REST_ALLOWEDHOSTS: requester,worker,peers
   GRAPEVINE_NETWORK_BOOTSTRAP: /dns4/peers/tcp/4001
   GRAPEVINE_NETWORK_MDNS: "false"
-  # The first container makes the key of the private network, and all others read it.
-  GRAPEVINE_NETWORK_KEYFILE: /grapevine/network/swarm.key
+  # The first container makes the secret of the private network, and all others read it.
+  GRAPEVINE_NETWORK_SECRETFILE: /grapevine/network/secret
 
 services:
   requester:
     <<: *peer
+    extends:
+      file: src/docker/join.yml
+      service: requester${GRAPEVINE_JOIN_HOST:+-with-join-port}
     # The workers use the same image, so only this service builds it.
     build:
       context: .
@@ -66,7 +70,7 @@ services:
     # No named volume for the data: all workers would share it, and with it one identity.
     volumes: [network:/grapevine/network]
 
-# `docker compose down` keeps the key and the jobs of the requester. `docker compose down --volumes` deletes them.
+# `docker compose down` keeps the secret and the jobs of the requester. `docker compose down --volumes` deletes them.
 volumes:
   requester:
   network:

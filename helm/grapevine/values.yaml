@@ -20,7 +20,7 @@ requester:
   resources: {}
   nodeSelector: {}
   # The volume has the identity of the requester, and without storage.url its jobs.
-  # In that case the quotas for waiting and finished jobs follow its size, unless you set them in configuration or extraEnv.
+  # Without storage.url and storage.bucket, the quotas for jobs follow its size, unless you set them in configuration or extraEnv.
   # A large payload needs free space of twice its size.
   persistence:
     enabled: true
@@ -44,6 +44,9 @@ storage:
   existingSecret: ""
   userKey: username
   passwordKey: password
+  # s3://BUCKET/PREFIX or https://HOST/BUCKET/PREFIX, where the requesters keep the files of jobs.
+  # They get its credentials from requester.extraEnvFrom or requester.serviceAccountName. Workers need none.
+  bucket: ""
 
 # Pools of workers by name. A pool has the values of poolDefaults and podDefaults, unless it sets them itself.
 # To remove the pool default, set it to null.
@@ -59,7 +62,7 @@ workers:
 poolDefaults:
   # It may be 0. Jobs then wait at their requester until a worker comes or their timeout is over.
   replicas: 1
-  # Your own image with its tag, which runs "grapevine work" as docs/examples/python-worker does. Empty: Grapevine's image.
+  # Your own image with its tag, which runs "grapevine work" or an application with the starter. Empty: Grapevine's image.
   image: ""
   # The work types that the pool does. Empty: echo, those that you configure, and those that scraper and models turn on.
   workTypes: []
@@ -105,6 +108,8 @@ podDefaults:
       memory: 1Gi
   # Further environment variables of the container. JAVA_TOOL_OPTIONS has options of the JVM.
   extraEnv: []
+  # Secrets and ConfigMaps whose entries become environment variables, such as [{secretRef: {name: tokens}}].
+  extraEnvFrom: []
   # Containers beside each peer, such as a model server or an HTTP endpoint. The peer calls them at 127.0.0.1.
   # They start before the peer and stop after it, so running jobs can end.
   sidecars: []
@@ -116,28 +121,31 @@ podDefaults:
   # The time that running jobs get when their pod stops. It sets grapevine.jobs.drain-limit, and the pod's grace period follows it.
   # null: 20 as in "grapevine serve", and for a pool with its own image 600 as in "grapevine work".
   drainLimitSeconds: null
-  # Hooks of the peer's container. Stopping needs none.
-  lifecycle: {}
   podDisruptionBudget:
     enabled: true
     maxUnavailable: 1
-  priorityClassName: ""
+  # An existing service account. Empty: the one that serviceAccount describes.
+  serviceAccountName: ""
+  runtimeClassName: ""
   podAnnotations: {}
   podLabels: {}
   nodeSelector: {}
   tolerations: []
-  affinity: {}
   # A constraint without a labelSelector selects the requesters, or the workers of the same pool.
   topologySpreadConstraints:
     - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway}
+  # Any other fields of the pod's spec, such as affinity, and of the peer's container, such as lifecycle. They are merged last.
+  # A list would replace that of the chart, so add containers, volumes, mounts and variables with the values above.
+  podSpec: {}
+  container: {}
 
 # Addresses of peers of another release to join, such as /dns4/OTHER-grapevine-peers.NAMESPACE.svc/tcp/4001.
 bootstrap: []
 
 # Name of a secret with three keys:
-#   access-key   full access over HTTP
-#   metrics-key  meters only, for Prometheus
-#   swarm.key    the private network of the peers, in libp2p's format; the same for releases that work together
+#   access-key      full access over HTTP
+#   metrics-key     meters only, for Prometheus
+#   network-secret  at least 32 random characters, which admit a peer with all rights; the same for releases that work together
 # Empty: the chart makes the secret. Tools that only render the chart, such as Argo CD, need a name here, or they make new keys each time.
 existingSecret: ""
 
@@ -147,13 +155,15 @@ service:
   port: 8080
   annotations: {}
 
-# The libp2p port, for machines outside of the cluster. They need the swarm.key of the secret.
+# The libp2p port of the requesters, for invited machines outside of the cluster.
 # The network policy then lets all addresses reach this port, because a service hides the address of its client.
 joinService:
   enabled: false
+  # The name or IP address at which those machines reach this service. Without it, "grapevine invite" is refused.
+  host: ""
   # LoadBalancer (port 4001) or NodePort.
   type: LoadBalancer
-  # null: the cluster chooses one.
+  # Required for a NodePort with a host. null: the cluster chooses one.
   nodePort: null
   # Address ranges that the load balancer admits. Empty: all.
   loadBalancerSourceRanges: []

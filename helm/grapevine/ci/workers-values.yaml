@@ -43,11 +43,13 @@ podDefaults:
   extraEnv:
     - name: JAVA_TOOL_OPTIONS
       value: -Xss512k
-  priorityClassName: batch
-  lifecycle:
-    postStart:
-      exec:
-        command: [/bin/true]
+  podSpec:
+    priorityClassName: batch
+  container:
+    lifecycle:
+      postStart:
+        exec:
+          command: [/bin/true]
   podAnnotations:
     example.org/team: search
   nodeSelector:

@@ -1,5 +1,6 @@
+{{/* In a subchart, .Chart.Name is the alias, which may have capital letters. */}}
 {{- define "grapevine.name" -}}
-{{- default .Chart.Name .Values.nameOverride | trunc 63 | trimSuffix "-" }}
+{{- default (lower .Chart.Name) .Values.nameOverride | trunc 63 | trimSuffix "-" }}
 {{- end }}
 
 {{/* Leaves room for "-requester" and the hash that a StatefulSet appends. */}}
@@ -58,6 +59,27 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- define "grapevine.bootstrap" -}}
 {{- $own := printf "/dns/%s.%s.svc/tcp/4001" (include "grapevine.peersService" .) .Release.Namespace -}}
 {{- prepend .Values.bootstrap $own | join "," }}
+{{- end }}
+
+{{/* The multiaddr that invitations hold. The argument is the value joinService. */}}
+{{- define "grapevine.outsideAddress" -}}
+{{- $protocol := "dns" }}
+{{- if contains ":" .host }}{{ $protocol = "ip6" }}{{ else if regexMatch "^[0-9.]+$" .host }}{{ $protocol = "ip4" }}{{ end }}
+{{- $port := 4001 }}
+{{- if eq .type "NodePort" }}
+{{- $port = required "Invitations need the port as well as joinService.host. Set joinService.nodePort." .nodePort }}
+{{- end }}
+{{- printf "/%s/%s/tcp/%d" $protocol .host (int $port) }}
+{{- end }}
+
+{{/* Not empty if the given pod asks for a device such as a GPU, by a claim or an extended resource like nvidia.com/gpu. */}}
+{{- define "grapevine.needsDevice" -}}
+{{- if .spec.resourceClaims }}true{{ end }}
+{{- range concat .spec.containers (.spec.initContainers | default list) }}
+{{- range $name, $amount := (.resources).limits }}
+{{- if and (contains "/" $name) $amount (ne (toString $amount) "0") }}true{{ end }}
+{{- end }}
+{{- end }}
 {{- end }}
 
 {{/*

@@ -1,6 +1,15 @@
 {{/* The pod of a requester or a worker. The argument is a list of the chart's context and a group from _helpers.tpl. */}}
 {{- define "grapevine.pod" -}}
 {{- $group := last . }}
+{{- $pod := include "grapevine.podWithoutOverlays" . | fromYaml }}
+{{- with $pod.Error }}{{ fail . }}{{ end }}
+{{- $_ := mergeOverwrite (first $pod.spec.containers) ($group.container | default dict) }}
+{{- $_ := mergeOverwrite $pod.spec ($group.podSpec | default dict) }}
+{{- toYaml $pod }}
+{{- end }}
+
+{{- define "grapevine.podWithoutOverlays" -}}
+{{- $group := last . }}
 {{- $open := include "grapevine.open" $group.configuration }}
 {{- $drainLimit := include "grapevine.drainLimitSeconds" $group }}
 {{- with first . -}}
@@ -16,7 +25,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  serviceAccountName: {{ include "grapevine.serviceAccountName" . }}
+  serviceAccountName: {{ $group.serviceAccountName | default (include "grapevine.serviceAccountName" .) | quote }}
   automountServiceAccountToken: false
   enableServiceLinks: false
   # After the drain limit, the peer has 20 seconds to hand unfinished jobs back and to exit.
@@ -27,8 +36,8 @@ spec:
   {{- end }}
   securityContext:
     {{- toYaml .Values.podSecurityContext | nindent 4 }}
-  {{- with $group.priorityClassName }}
-  priorityClassName: {{ . | quote }}
+  {{- with $group.runtimeClassName }}
+  runtimeClassName: {{ . | quote }}
   {{- end }}
   {{- if or $group.initContainers $group.sidecars }}
   initContainers:
@@ -45,8 +54,8 @@ spec:
       imagePullPolicy: {{ .Values.image.pullPolicy }}
       securityContext:
         {{- toYaml .Values.securityContext | nindent 8 }}
-      {{- with $group.lifecycle }}
-      lifecycle:
+      {{- with $group.extraEnvFrom }}
+      envFrom:
         {{- toYaml . | nindent 8 }}
       {{- end }}
       ports:
@@ -57,10 +66,7 @@ spec:
         - name: libp2p
           containerPort: 4001
       env:
-        - name: POD_IP
-          valueFrom:
-            fieldRef:
-              fieldPath: status.podIP
+        # In Java, 0.0.0.0 includes the addresses of IPv6.
         - name: SERVER_ADDRESS
           value: 0.0.0.0
         # A separate port, so that clients cannot use up the connections for health checks.
@@ -85,12 +91,10 @@ spec:
           value: /grapevine/data/peer.key
         - name: GRAPEVINE_NETWORK_LISTEN
           value: /ip4/0.0.0.0/tcp/4001
-        - name: GRAPEVINE_NETWORK_ANNOUNCE
-          value: /ip4/$(POD_IP)/tcp/4001
         - name: GRAPEVINE_NETWORK_BOOTSTRAP
           value: {{ include "grapevine.bootstrap" . | quote }}
-        - name: GRAPEVINE_NETWORK_KEYFILE
-          value: /grapevine/network/swarm.key
+        - name: GRAPEVINE_NETWORK_SECRETFILE
+          value: /grapevine/network/secret
         - name: GRAPEVINE_NETWORK_MDNS
           value: "false"
         - name: GRAPEVINE_JOBS_DRAINLIMIT
@@ -116,7 +120,7 @@ spec:
         - name: GRAPEVINE_WORKER_ATTRIBUTES_POOL
           value: {{ $group.pool | quote }}
         {{- end }}
-        {{- /* Workers get neither the administrator's key nor the database. */}}
+        {{- /* Workers get neither the administrator's key, nor the database, nor the bucket. */}}
         {{- if eq $group.role "requester" }}
         {{- $types := list }}
         {{- range include "grapevine.pools" . | fromYamlArray }}{{ $types = concat $types (default (list) .workTypes) }}{{ end }}
@@ -135,12 +139,21 @@ spec:
         {{- end }}
         - name: GRAPEVINE_REST_ALLOWEDHOSTS
           value: {{ include "grapevine.allowedHosts" (list . $group.configuration) | quote }}
+        {{- if and .Values.joinService.enabled .Values.joinService.host }}
+        - name: GRAPEVINE_NETWORK_OUTSIDEADDRESSES
+          value: {{ include "grapevine.outsideAddress" .Values.joinService | quote }}
+        {{- end }}
+        {{- with .Values.storage.bucket }}
+        - name: GRAPEVINE_STORAGE_BUCKET
+          value: {{ . | quote }}
+        {{- end }}
         {{- with .Values.storage.url }}
         - name: GRAPEVINE_REST_STOPDELAY
           value: {{ $group.stopDelaySeconds }}s
         - name: GRAPEVINE_STORAGE_URL
           value: {{ . | quote }}
-        {{- else }}
+        {{- end }}
+        {{- if not (or .Values.storage.url .Values.storage.bucket) }}
         {{- include "grapevine.quotas" $group | trim | nindent 8 }}
         {{- end }}
         {{- if .Values.storage.existingSecret }}
@@ -194,8 +207,8 @@ spec:
         secretName: {{ include "grapevine.secret" . }}
         defaultMode: 0440
         items:
-          - key: swarm.key
-            path: swarm.key
+          - key: network-secret
+            path: secret
     {{- if $group.configuration }}
     - name: configuration
       configMap:
@@ -214,10 +227,6 @@ spec:
   {{- end }}
   {{- with $group.tolerations }}
   tolerations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-  {{- with $group.affinity }}
-  affinity:
     {{- toYaml . | nindent 4 }}
   {{- end }}
   {{- with $group.topologySpreadConstraints }}

@@ -4,6 +4,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ include "grapevine.fullname" . }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "grapevine.labels" . | nindent 4 }}
 spec:
@@ -14,7 +15,6 @@ spec:
   ingress:
     - ports:
         - port: libp2p
-      {{- if not .Values.joinService.enabled }}
       from:
         - podSelector:
             matchLabels:
@@ -22,7 +22,6 @@ spec:
         {{- with .Values.networkPolicy.peersFrom }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-      {{- end }}
     - ports:
         - port: http
         - port: management
@@ -33,4 +32,24 @@ spec:
               app.kubernetes.io/instance: {{ $.Release.Name }}
         {{- toYaml . | nindent 8 }}
       {{- end }}
+{{- if .Values.joinService.enabled }}
+---
+# A service hides the address of its client, so all addresses may reach the libp2p port of the requesters.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ include "grapevine.fullname" . }}-join
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "grapevine.labels" . | nindent 4 }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- include "grapevine.selectorLabels" . | nindent 6 }}
+      grapevine/role: requester
+  policyTypes: [Ingress]
+  ingress:
+    - ports:
+        - port: libp2p
+{{- end }}
 {{- end }}

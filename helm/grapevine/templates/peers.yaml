@@ -9,11 +9,13 @@
 {{- end }}
 {{- range $group := prepend (include "grapevine.pools" . | fromYamlArray) $requester }}
 {{- $autoscaled := dig "autoscaling" "enabled" false $group }}
+{{- $pod := include "grapevine.pod" (list $ $group) }}
 ---
 apiVersion: apps/v1
 kind: {{ .kind }}
 metadata:
   name: {{ .name }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- toYaml .labels | nindent 4 }}
 spec:
@@ -25,10 +27,10 @@ spec:
     matchLabels:
       {{- toYaml .selector | nindent 6 }}
   {{- if eq .kind "Deployment" }}
-  # One pod may stop before its successor starts, since it may hold the only GPU. Jobs wait at their requester meanwhile.
+  # A pod stays until its successor is ready, unless it holds a device such as a GPU, which the successor may be waiting for.
   strategy:
     rollingUpdate:
-      maxUnavailable: 1
+      maxUnavailable: {{ if include "grapevine.needsDevice" (fromYaml $pod) }}1{{ else }}0{{ end }}
   {{- else }}
   serviceName: {{ include "grapevine.peersService" $ }}
   # No peer has to wait for another one. An upgrade still replaces one pod at a time.
@@ -55,13 +57,14 @@ spec:
             storage: {{ .persistence.size }}
   {{- end }}
   template:
-    {{- include "grapevine.pod" (list $ $group) | nindent 4 }}
+    {{- $pod | nindent 4 }}
 {{- if .configuration }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ .name }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- toYaml .labels | nindent 4 }}
 data:
@@ -74,6 +77,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ .name }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- toYaml .labels | nindent 4 }}
 spec:
@@ -93,6 +97,7 @@ apiVersion: keda.sh/v1alpha1
 kind: ScaledObject
 metadata:
   name: {{ .name }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- toYaml .labels | nindent 4 }}
 spec:
@@ -130,6 +135,7 @@ apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:
   name: {{ .name }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- toYaml .labels | nindent 4 }}
 spec:

@@ -5,6 +5,7 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ include "grapevine.fullname" . }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "grapevine.labels" . | nindent 4 }}
 data:
@@ -12,6 +13,6 @@ data:
   access-key: {{ get $kept "access-key" | default (randAlphaNum 32 | b64enc) }}
   # Meters only, for Prometheus.
   metrics-key: {{ get $kept "metrics-key" | default (randAlphaNum 32 | b64enc) }}
-  # The private network of the peers, in libp2p's format.
-  swarm.key: {{ get $kept "swarm.key" | default (printf "/key/swarm/psk/1.0.0/\n/base16/\n%s\n" (randAlphaNum 64 | sha256sum) | b64enc) }}
+  # A peer that has this secret is an administrator of the network.
+  network-secret: {{ get $kept "network-secret" | default (randAlphaNum 64 | b64enc) }}
 {{- end }}

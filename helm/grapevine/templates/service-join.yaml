@@ -1,9 +1,10 @@
 {{- if .Values.joinService.enabled }}
-# A machine outside of the cluster reaches any one peer here, which relays between it and the others.
+# A machine outside of the cluster reaches any one requester here, which relays between it and the other peers.
 apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "grapevine.fullname" . }}-join
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "grapevine.labels" . | nindent 4 }}
   {{- with .Values.joinService.annotations }}
@@ -18,6 +19,7 @@ spec:
   {{- end }}
   selector:
     {{- include "grapevine.selectorLabels" . | nindent 4 }}
+    grapevine/role: requester
   ports:
     - name: libp2p
       port: 4001

@@ -3,6 +3,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "grapevine.peersService" . }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "grapevine.labels" . | nindent 4 }}
     grapevine/service: peers

@@ -3,6 +3,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ include "grapevine.serviceAccountName" . }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "grapevine.labels" . | nindent 4 }}
   {{- with .Values.serviceAccount.annotations }}

@@ -10,6 +10,7 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: {{ include "grapevine.fullname" . }}-test
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
     app.kubernetes.io/name: {{ include "grapevine.name" . }}

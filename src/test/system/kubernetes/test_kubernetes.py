@@ -13,7 +13,7 @@ In roll-requesters, eight jobs of two minutes run while both requesters are repl
 In roll-tasks, a pool of Python workers is updated during a job of one minute, which must succeed in its first attempt.
 This step needs --tasks-image.
 
-Two more steps run only if --step names them: key changes the network's key, and large fetches 24 results of 7 MB.
+The step large, which fetches 24 results of 7 MB, runs only if --step names it.
 
 Each job has an Idempotency-Key and a callback, and every fourth one is AT_MOST_ONCE. A client keeps its connection for
 a few seconds, and repeats a request after an error. It sends every third job once more, as if the answer was lost.
@@ -31,6 +31,9 @@ wait for a pool that gets its first worker after the last step. Then every job i
   outage    the longest time in seconds for which a client had to repeat a submission
 
 It fails for each count that is not allowed, and if a container was restarted.
+
+A second test adds a bucket and an invited machine, which helps with trees of files during an upgrade. That machine is a
+container of --tasks-image behind a firewall, so this test also needs root, Docker and nft.
 """
 
 import base64
@@ -42,21 +45,28 @@ import http.client
 import http.server
 import itertools
 import json
+import os
 import queue
+import random
 import secrets
 import select
+import shutil
 import socket
 import subprocess
 import sys
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
 
 from support import ROOT
-from support.waiting import spawn
+from support.namespaces import sh
+from support.waiting import spawn, until
 
 CHART = str(ROOT / "helm" / "grapevine")
+TREE_TASKS = Path(__file__).with_name("tree_tasks.py")
 REQUESTERS = "statefulset/grapevine-requester"
 WORKERS = "deployment/grapevine-worker-default"
 LATE_WORKERS = "deployment/grapevine-worker-late"
@@ -64,6 +74,7 @@ PEERS = "--selector=app.kubernetes.io/component=peer"
 PATIENCE_SECONDS = 180
 # Less than stopDelaySeconds, so a stopping requester can tell every client that is still connected to move.
 IDLE_SECONDS = 4
+PARTS, PART_SIZE = 16, 4 << 20
 COLUMNS = ["accepted", "refused", "lost", "no-hook", "failed", "doubled", "rerun", "errors", "outage"]
 
 
@@ -310,7 +321,7 @@ class Release:
         return self.kubectl("get", what, "--output", f"jsonpath={{{path}}}", *options)
 
     def secret(self, entry):
-        return base64.b64decode(self.read("secret/grapevine", ".data." + entry.replace(".", r"\."))).decode()
+        return base64.b64decode(self.read("secret/grapevine", ".data." + entry)).decode()
 
     def install(self):
         self.kubectl("create", "namespace", self.namespace)
@@ -321,6 +332,9 @@ class Release:
         self.values["workers"]["default"]["replicas"] = 2
         self.helm()
         self.run("helm", "test", "grapevine", "--timeout=90s")
+        self.connect()
+
+    def connect(self):
         self.port = int(self.read("service/grapevine", ".spec.ports[0].nodePort"))
         self.headers = {"Authorization": "Bearer " + self.secret("access-key"), "Content-Type": "application/json"}
         self.steps.append(Step("install"))
@@ -330,30 +344,73 @@ class Release:
         self.steps.clear()
 
     def start_postgres(self):
-        password = secrets.token_hex(16)
-        labels = {"app": "postgres"}
-        container = {
-            "name": "postgres",
-            "image": self.options.postgres_image,
-            "env": [{"name": "POSTGRES_USER", "value": "grapevine"}, {"name": "POSTGRES_PASSWORD", "value": password}],
-            "readinessProbe": {"tcpSocket": {"port": 5432}, "periodSeconds": 1},
+        self.start_server(
+            "postgres",
+            5432,
+            {"POSTGRES_USER": "grapevine", "POSTGRES_PASSWORD": secrets.token_hex(16)},
+            image=self.options.postgres_image,
+        )
+        self.values["storage"] = {
+            "url": "jdbc:postgresql://postgres:5432/grapevine",
+            "existingSecret": "postgres",
+            "userKey": "POSTGRES_USER",
+            "passwordKey": "POSTGRES_PASSWORD",
+        }
+
+    def start_bucket(self):
+        command = "weed server -s3 -dir=/tmp -ip=127.0.0.1 -s3.ip.bind=0.0.0.0 -master.telemetry=false -volume.max=20"
+        self.start_server(
+            "s3",
+            8333,
+            {
+                "AWS_ACCESS_KEY_ID": "grapevine",
+                "AWS_SECRET_ACCESS_KEY": secrets.token_hex(16),
+                "AWS_EC2_METADATA_DISABLED": "true",
+            },
+            image=self.options.seaweedfs_image,
+            command=command.split(),
+        )
+        create = "echo s3.bucket.create -name files | weed shell -master=127.0.0.1:9333"
+        self.kubectl("exec", "deployment/s3", "--", "sh", "-c", create)
+        self.values["storage"]["bucket"] = "http://s3:8333/files/grapevine"
+        self.values["requester"]["extraEnvFrom"] = [{"secretRef": {"name": "s3"}}]
+
+    def start_server(self, name, port, environment, **container):
+        """Starts one pod behind a service. Its environment variables are in a secret of the same name."""
+        labels = {"app": name}
+        container |= {
+            "name": name,
+            "envFrom": [{"secretRef": {"name": name}}],
+            "readinessProbe": {"tcpSocket": {"port": port}, "periodSeconds": 1},
             # Without a request, it gets almost no processor time while peers start on the same node.
             "resources": {"requests": {"cpu": "300m"}},
         }
         pod = {"metadata": {"labels": labels}, "spec": {"containers": [container], "enableServiceLinks": False}}
         objects = [
-            {"apiVersion": "v1", "kind": "Secret", "stringData": {"username": "grapevine", "password": password}},
-            {"apiVersion": "v1", "kind": "Service", "spec": {"selector": labels, "ports": [{"port": 5432}]}},
+            {"apiVersion": "v1", "kind": "Secret", "stringData": environment},
+            {"apiVersion": "v1", "kind": "Service", "spec": {"selector": labels, "ports": [{"port": port}]}},
             {
                 "apiVersion": "apps/v1",
                 "kind": "Deployment",
                 "spec": {"selector": {"matchLabels": labels}, "template": pod},
             },
         ]
-        items = [{**one, "metadata": {"name": "postgres"}} for one in objects]
+        items = [{**one, "metadata": {"name": name}} for one in objects]
         self.kubectl("create", "--filename", "-", stdin={"apiVersion": "v1", "kind": "List", "items": items})
         self.await_pods()
-        self.values["storage"] = {"url": "jdbc:postgresql://postgres:5432/grapevine", "existingSecret": "postgres"}
+
+    def wal_bytes(self):
+        query = "SELECT pg_current_wal_lsn() - '0/0'"
+        return int(self.kubectl("exec", "deployment/postgres", "--", "psql", "-U", "grapevine", "-Atc", query))
+
+    def call(self, method, path, body=None):
+        answer = Client(self).call(method, "/api/v1/" + path, body and json.dumps(body))
+        assert answer, self.steps[-1].errors[-1]
+        return json.loads(answer)
+
+    def delete(self):
+        if not self.options.keep:
+            self.kubectl("delete", "namespace", self.namespace, "--ignore-not-found", "--wait=false")
 
     def apply_values(self):
         self.run(
@@ -445,12 +502,9 @@ def roll_requesters(release):
 def roll_tasks(release):
     """The job takes longer than the grace period of the other pools, so it shows that this pool has its own."""
 
-    def call(method, path, body=None):
-        return json.loads(Client(release).call(method, "/api/v1/" + path, body and json.dumps(body)))
-
     def await_job(job, condition):
         end = time.monotonic() + PATIENCE_SECONDS
-        while not condition(job := call("GET", "jobs/" + job["id"])):
+        while not condition(job := release.call("GET", "jobs/" + job["id"])):
             assert time.monotonic() < end, job
             time.sleep(1)
         return job
@@ -460,13 +514,13 @@ def roll_tasks(release):
 
     pool = release.values["workers"]["tasks"] = {"image": release.options.tasks_image}
     release.helm()
-    old = call("POST", "jobs", {"type": "countdown", "payload": 60})
+    old = release.call("POST", "jobs", {"type": "countdown", "payload": 60})
     await_job(old, lambda job: any(attempt["progress"] for attempt in job["attempts"]))
     pool["podAnnotations"] = {"rolled": "yes"}
     release.apply_values()
     await_job(old, lambda job: not job["finishedAt"] and old_pod_stops())
     release.await_pods()
-    new = call("POST", "jobs", {"type": "countdown", "payload": 0})
+    new = release.call("POST", "jobs", {"type": "countdown", "payload": 0})
     old, new = (await_job(one, lambda job: job["finishedAt"]) for one in (old, new))
     assert old["status"] == "SUCCEEDED" and len(old["attempts"]) == 1, old
     assert new["status"] == "SUCCEEDED" and new["worker"] != old["worker"], new
@@ -506,18 +560,6 @@ def scale_workers(release):
     release.scale(WORKERS, 2)
 
 
-def key(release):
-    """As docs/guides/network-key.md says."""
-    new = f"/key/swarm/psk/1.0.0/\n/base16/\n{secrets.token_hex(32)}\n"
-    for keys in (release.secret("swarm.key") + new, new):
-        release.kubectl(
-            "patch", "secret/grapevine", "--patch-file", "/dev/stdin", stdin={"stringData": {"swarm.key": keys}}
-        )
-        for what in (REQUESTERS, WORKERS):
-            release.kubectl("rollout", "restart", what)
-            release.await_pods()
-
-
 def large(release):
     for _ in range(24):
         release.send(Job(release.steps[-1], size=7_000_000))
@@ -538,7 +580,6 @@ STEPS = {
         kill_workers,
         evict_worker,
         scale_workers,
-        key,
         large,
         scale_down,
     )
@@ -548,7 +589,7 @@ FORMS = {
     "postgres": ["upgrade", "roll-requesters", "kill-requester", "scale-down"],
 }
 # The steps in which clients may see errors.
-OUTAGES = {"sqlite": {"upgrade", "kill-requester", "key", "large"}, "postgres": {"kill-requester", "large"}}
+OUTAGES = {"sqlite": {"upgrade", "kill-requester", "large"}, "postgres": {"kill-requester", "large"}}
 
 
 @contextlib.contextmanager
@@ -636,6 +677,110 @@ def test_chart_loses_no_job_and_no_webhook(form, options):
         sys.stdout.flush()
         if not passed:
             release.print_pods()
-        if not options.keep:
-            release.kubectl("delete", "namespace", release.namespace, "--ignore-not-found", "--wait=false")
+        release.delete()
     assert passed, "A step has a count that is not allowed. See the table above."
+
+
+def install_for_trees(release):
+    """Installs two requesters with PostgreSQL, a bucket and a node port for invitations, and one worker for trees."""
+    release.kubectl("create", "namespace", release.namespace)
+    release.kubectl("create", "configmap", "tasks", f"--from-file=tasks.py={TREE_TASKS}")
+    release.start_postgres()
+    release.start_bucket()
+    # Kubernetes assigns the ports of this range last.
+    taken = release.read("services", ".items[*].spec.ports[*].nodePort", "--all-namespaces").split()
+    port = next(port for port in range(30000, 30086) if str(port) not in taken)
+    pool = {
+        "image": release.options.tasks_image,
+        "extraVolumes": [{"name": "tasks", "configMap": {"name": "tasks"}}],
+        "extraVolumeMounts": [{"name": "tasks", "mountPath": "/grapevine/tasks.py", "subPath": "tasks.py"}],
+    }
+    release.values |= {
+        "configuration": {},
+        "joinService": {"enabled": True, "type": "NodePort", "host": release.host, "nodePort": port},
+        "workers": {"default": None, "tasks": pool},
+    }
+    release.helm()
+    release.connect()
+
+
+def start_outside_machine(release, cleanup):
+    """Starts an invited worker whose firewall drops all packets except those for the node port."""
+    name = release.namespace
+    network = "kind" if release.kubectl("config", "current-context").startswith("kind-") else "bridge"
+    sh(
+        f"docker run --detach --name {name} --hostname outside --memory 1g --network {network} --entrypoint sleep"
+        f" --volume '{TREE_TASKS}:/grapevine/tasks.py:ro' {release.options.tasks_image} infinity"
+    )
+    cleanup.callback(sh, f"docker rm --force --volumes {name}")
+    firewall = f"""
+        add table inet firewall
+        add chain inet firewall out {{ type filter hook output priority 0; policy drop; }}
+        add rule inet firewall out oif lo accept
+        add rule inet firewall out ip daddr {release.host} tcp dport {release.values["joinService"]["nodePort"]} accept
+    """
+    sh("nsenter --net --target $(docker inspect --format '{{.State.Pid}}' " + name + ") nft --file -", text=firewall)
+    invitation = release.kubectl("exec", "grapevine-requester-0", "--", "grapevine", "invite", "reverse").strip()
+    command = f"docker exec --env GRAPEVINE_INVITATION {name} grapevine work tasks.py --join"
+    worker = subprocess.Popen(command.split(), env=os.environ | {"GRAPEVINE_INVITATION": invitation})
+    cleanup.enter_context(worker)
+    cleanup.callback(worker.kill)
+
+
+def invited_members(release):
+    """The entries of the list of members. The API also shows the pods, which have no inviter."""
+    members = release.call("GET", "network/members")["items"]
+    return {member["peerId"]: member["types"] for member in members if member["invitedBy"]}
+
+
+def run_tree(release, seed, outside):
+    """Checks the result of one tree, and returns how many of its parts the outside machine did."""
+    request = {"type": "split", "payload": {"seed": seed, "parts": PARTS, "size": PART_SIZE}}
+    tree = release.call("POST", "jobs", request)["id"]
+    seconds = until("the tree ends", lambda: release.call("GET", f"jobs/{tree}")["finishedAt"], 600, pause=1)
+    job = release.call("GET", f"jobs/{tree}")
+    assert job["status"] == "SUCCEEDED", job
+    source = random.Random(seed)
+    expected = b"".join(source.randbytes(PART_SIZE)[::-1] for _ in range(PARTS))
+    is_right = Client(release).call("GET", f"/api/v1/jobs/{tree}/result") == expected
+    assert is_right, f"The result of {tree} is wrong."
+    children = release.call("GET", f"jobs?parent={tree}")["items"]
+    helped = [one["type"] for one in (job, *children) if one["worker"] == outside]
+    assert set(helped) <= {"reverse"}
+    repeated = sum(child["attempts"][-1]["number"] - 1 for child in children)
+    print(
+        time.strftime("%X"), f"{seconds:.0f} s, {len(helped)} of {PARTS} parts outside, {repeated} repeated", flush=True
+    )
+    return len(helped)
+
+
+def test_invited_machine_helps_with_files_during_an_upgrade(options, cleanup):
+    if options.helm is None or not options.tasks_image:
+        pytest.skip("This test needs --helm and --tasks-image.")
+    if os.geteuid() != 0 or not all(map(shutil.which, ["docker", "nft", "nsenter"])):
+        pytest.skip("This test needs root, Docker, nft and util-linux.")
+    release = Release("postgres", options)
+    cleanup.callback(release.delete)
+    cleanup.push(lambda failure, *_: failure and release.print_pods())
+    install_for_trees(release)
+    with timed(release, "join"):
+        start_outside_machine(release, cleanup)
+        until("the outside machine joins", lambda: invited_members(release), pause=1)
+        [outside] = invited_members(release)
+        until("it offers its work", lambda: outside in str(release.call("GET", "workers")), pause=1)
+    wal_before, helped = release.wal_bytes(), []
+    # One tree follows the other, so that each pod stops during one, however long the upgrade takes.
+    with timed(release, "upgrade"), ThreadPoolExecutor() as background:
+        upgrading = background.submit(upgrade, release)
+        while not upgrading.done():
+            helped.append(run_tree(release, len(helped), outside))
+        upgrading.result()
+    with timed(release, "after the upgrade"):
+        helped.append(run_tree(release, len(helped), outside))
+    # A tree stores its bytes three times: as parts, as reversed parts and as its result.
+    wal, files = release.wal_bytes() - wal_before, 3 * len(helped) * PARTS * PART_SIZE
+    print(f"{wal / 1e6:.1f} MB of WAL for {files / 1e6:.0f} MB of files")
+    assert any(helped[:-1]) and helped[-1]
+    assert invited_members(release) == {outside: ["reverse"]}
+    assert wal < files / 10
+    assert not [error for step in release.steps for error in step.errors]

@@ -11,15 +11,16 @@ import re
 import subprocess
 import time
 import urllib.request
-from pathlib import Path
 
 import pytest
 
 from support import ROOT
 from support.http import free_port
+from support.waiting import until
 
 NAME = f"grapevine-compose-{os.getpid()}"
 TASKS = f"{NAME}-tasks"
+OUTSIDE = f"{NAME}-outside"
 POSTGRES = "POSTGRES_PASSWORD=secret docker compose -f docker-compose.yml -f docker-compose.postgres.yml"
 PAGES = [ROOT / f"docs/guides/{name}.md" for name in ("containers", "network-key")]
 BLOCKS = [text for page in PAGES for text in re.findall(r"(?ms)^```\w*\n(.*?)^```", page.read_text())]
@@ -35,6 +36,7 @@ def project(monkeypatch):
     monkeypatch.setenv("GRAPEVINE_HTTP_PORT", PORTS[0])
     monkeypatch.setenv("GRAPEVINE_HTTP_PORT_2", PORTS[1])
     yield
+    subprocess.run(["docker", "rm", "--force", "--volumes", OUTSIDE], capture_output=True)
     do(f"{POSTGRES} down --volumes --remove-orphans")
     subprocess.run(["docker", "rmi", "--no-prune", NAME, f"{TASKS}:1", f"{TASKS}:2"], capture_output=True)
 
@@ -89,6 +91,25 @@ def python_pool_finishes_its_job(tmp_path):
     do("docker compose up --wait --remove-orphans")
 
 
+def invited_members():
+    return [member for member in call(PORTS[0], "network/members")["items"] if member["invitedBy"]]
+
+
+def invited_machine_does_a_job():
+    """The machine is a container in another network, so it reaches only the published port."""
+    do("! docker compose exec requester grapevine invite countdown", "GRAPEVINE_JOIN_HOST")
+    assert do(f"docker port {NAME}-requester-1").splitlines() == [f"8080/tcp -> 127.0.0.1:{PORTS[0]}"]
+    host = do("docker network inspect bridge --format '{{(index .IPAM.Config 0).Gateway}}'").strip()
+    commands = block("grapevine invite").replace("server.example.org", f"{host} GRAPEVINE_JOIN_PORT={free_port()}")
+    [invitation] = re.findall(r"(?m)^\S{80,}$", do(commands))
+    do(f"docker run --detach --name {OUTSIDE} --env GRAPEVINE_INVITATION='{invitation}' {TASKS}:1 --join")
+    path = "jobs/" + call(PORTS[0], "jobs", {"type": "countdown", "payload": 0})["id"]
+    until("the job succeeds", lambda: call(PORTS[0], path)["status"] == "SUCCEEDED", pause=1)
+    [invited] = invited_members()
+    assert invited["types"] == ["countdown"] and call(PORTS[0], path)["worker"] == invited["peerId"]
+    do(f"docker stop {OUTSIDE}")
+
+
 def second_requester_stands_in():
     """The second requester knows a job of the first, and finishes it after the first has stopped."""
     assert call(PORTS[0], "session/callback-secret") == call(PORTS[1], "session/callback-secret")
@@ -107,9 +128,9 @@ def test_compose_commands_work_as_they_are_written(project, tmp_path):
     job()
     do("docker compose exec -T requester grapevine open", "http://")
     python_pool_finishes_its_job(tmp_path)
-    change_key = block(">new.key") + block("cat >>network/swarm.key")
-    do(change_key.replace("new.key", f"{tmp_path}/new.key"))
-    assert do("docker compose exec -T requester cat network/swarm.key") == Path(tmp_path, "new.key").read_text()
+    invited_machine_does_a_job()
+    do(block("cat >network/secret") + "docker compose up --no-recreate --wait")
+    assert not invited_members()
     job()
     do(block("--scale worker=4"))
     do("docker compose ps --quiet worker | wc -l", "4")

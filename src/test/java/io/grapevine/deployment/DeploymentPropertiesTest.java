@@ -33,6 +33,7 @@ class DeploymentPropertiesTest {
   @Test
   void composeFileSetsOnlyPropertiesThatExist() throws IOException {
     assertThat(properties())
+        .containsAll(variables(Path.of("src/docker/join.yml"), "(?m)^ +(GRAPEVINE_[A-Z_]+):"))
         .containsAll(variables(Path.of("docker-compose.yml"), "(?m)^ +(GRAPEVINE_[A-Z_]+):"))
         .containsAll(
             variables(Path.of("docker-compose.postgres.yml"), "(?m)^ +(GRAPEVINE_[A-Z_]+):"))

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.grapevine.libp2p.pnet.PreSharedKey;
+import io.grapevine.network.membership.ClusterSecret;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.util.FileSystemUtils;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -60,6 +61,9 @@ class HelmChartTest {
     assertThat(lint.exitCode()).as(lint.output()).isZero();
     List<JsonNode> objects = helm.render("--values", values.toString());
     assertThat(kinds(objects)).contains("StatefulSet", "Service");
+    assertThat(objects)
+        .map(object -> object.at("/metadata/namespace").asString())
+        .containsOnly("jobs");
   }
 
   @Test
@@ -192,13 +196,16 @@ class HelmChartTest {
   @Test
   void peersShareAPrivateNetwork() throws Exception {
     List<JsonNode> objects = helm.render();
-    String key = one(objects, "Secret").path("data").path("swarm.key").asString();
-    assertThat(PreSharedKey.parse(new String(Base64.getDecoder().decode(key), UTF_8))).isNotNull();
+    String key = one(objects, "Secret").path("data").path("network-secret").asString();
+    assertThat(new ClusterSecret(new String(Base64.getDecoder().decode(key), UTF_8)).networkKey())
+        .isNotNull();
     JsonNode peers = one(objects, "StatefulSet");
-    assertThat(environment(peers, "GRAPEVINE_NETWORK_KEYFILE"))
-        .isEqualTo("/grapevine/network/swarm.key");
+    assertThat(environment(peers, "GRAPEVINE_NETWORK_SECRETFILE"))
+        .isEqualTo("/grapevine/network/secret");
     assertThat(peers.at("/spec/template/spec/volumes").toString())
-        .contains("\"secretName\":\"demo-grapevine\"");
+        .contains(
+            "\"secretName\":\"demo-grapevine\"",
+            "{\"key\":\"network-secret\",\"path\":\"secret\"}");
   }
 
   /** Name of the secret and of the entry that a variable comes from. */
@@ -225,7 +232,7 @@ class HelmChartTest {
     assertThat(environment(requester, "GRAPEVINE_ROLES")).isEqualTo("requester");
     assertThat(workers.at("/spec/replicas").asInt()).isEqualTo(2);
     assertThat(workers.at(POD + "/volumes").toString())
-        .contains("{\"name\":\"data\",\"emptyDir\":{}}");
+        .contains("{\"emptyDir\":{},\"name\":\"data\"}");
     assertThat(environment(workers, "GRAPEVINE_ROLES")).isEqualTo("worker");
   }
 
@@ -240,12 +247,12 @@ class HelmChartTest {
   void workersGetNeitherTheDatabaseNorTheAdministratorsKey() {
     assertThat(one(render("postgres"), "Deployment").toString())
         .contains("metrics-key")
-        .doesNotContain("GRAPEVINE_STORAGE", "access-key");
+        .doesNotContain("GRAPEVINE_STORAGE", "access-key", "grapevine-bucket");
   }
 
   @Test
   void httpServiceSelectsOnlyRequestersAndHeadlessServiceAllPeers() {
-    List<JsonNode> objects = render("laptop");
+    List<JsonNode> objects = render("join");
 
     assertThat(selected(objects, service(objects, "demo-grapevine").at("/spec/selector")))
         .containsExactly("demo-grapevine-requester");
@@ -489,14 +496,113 @@ class HelmChartTest {
   }
 
   @Test
-  void joinServicePublishesOnlyLibp2pAndOpensTheNetworkPolicy() {
-    List<JsonNode> objects = helm.render("--set", "joinService.enabled=true");
-    JsonNode opened = one(objects, "NetworkPolicy").at("/spec/ingress/0");
+  void joinServiceOpensOnlyTheLibp2pPortOfTheRequesters() {
+    List<JsonNode> objects = render("join");
+    JsonNode service = service(objects, "demo-grapevine-join").path("spec");
+    JsonNode opened = named(objects, "NetworkPolicy", "demo-grapevine-join").path("spec");
 
-    assertThat(names(service(objects, "demo-grapevine-join").at("/spec/ports")))
-        .containsExactly("libp2p");
-    assertThat(opened.toString()).isEqualTo("{\"ports\":[{\"port\":\"libp2p\"}]}");
-    assertThat(one(helm.render(), "NetworkPolicy").at("/spec/ingress/0/from")).isNotEmpty();
+    assertThat(names(service.path("ports"))).containsExactly("libp2p");
+    assertThat(selected(objects, service.path("selector")))
+        .containsExactly("demo-grapevine-requester");
+    assertThat(opened.at("/podSelector/matchLabels")).isEqualTo(service.path("selector"));
+    assertThat(opened.path("ingress").toString())
+        .isEqualTo("[{\"ports\":[{\"port\":\"libp2p\"}]}]");
+    assertThat(named(objects, "NetworkPolicy", "demo-grapevine").at("/spec/ingress/0/from"))
+        .isNotEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "jobs.example, LoadBalancer, /dns/jobs.example/tcp/4001",
+    "10.0.0.5, NodePort, /ip4/10.0.0.5/tcp/30401",
+    "fd00::7, LoadBalancer, /ip6/fd00::7/tcp/4001",
+    "'', LoadBalancer, ''"
+  })
+  void hostOfTheJoinServiceIsTheOutsideAddress(String host, String type, String address) {
+    JsonNode peers =
+        requester(
+            "joinService.enabled=true,joinService.nodePort=30401",
+            "joinService.host=" + host,
+            "joinService.type=" + type);
+    assertThat(environment(peers, "GRAPEVINE_NETWORK_OUTSIDEADDRESSES")).isEqualTo(address);
+  }
+
+  @Test
+  void hostOfANodePortIsRefusedWithoutThePort() {
+    assertThat(refusal("joinService.enabled=true,joinService.type=NodePort,joinService.host=node"))
+        .contains("Set joinService.nodePort");
+  }
+
+  @Test
+  void requestersGetTheBucketAndItsCredentials() {
+    JsonNode peers = one(render("postgres"), "StatefulSet");
+    assertThat(environment(peers, "GRAPEVINE_STORAGE_BUCKET")).isEqualTo("s3://example/grapevine");
+    assertThat(peers.at(CONTAINER + "/envFrom/0/secretRef/name").asString())
+        .isEqualTo("grapevine-bucket");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          0 | {"sidecars": [{"name": "model"}]}
+          0 | {"resources": {"limits": {"nvidia.com/gpu": "0"}}}
+          1 | {"resources": {"limits": {"nvidia.com/gpu": 1}}}
+          1 | {"sidecars": [{"name": "model", "resources": {"limits": {"amd.com/gpu": 1}}}]}
+          1 | {"podSpec": {"resourceClaims": [{"name": "gpu"}]}}
+          """)
+  void workerStopsBeforeItsSuccessorIsReadyOnlyIfItHoldsADevice(String unavailable, String pool) {
+    JsonNode workers = one(helm.render("--set-json", "workers.default=" + pool), "Deployment");
+    assertThat(workers.at("/spec/strategy/rollingUpdate/maxUnavailable").asString())
+        .isEqualTo(unavailable);
+  }
+
+  @Test
+  void overlaysAreMergedLastAndChangeOnlyTheirPool() {
+    List<JsonNode> objects =
+        helm.render(
+            "--set-json",
+            """
+            workers.default={"runtimeClassName": "nvidia", "serviceAccountName": "uploads",
+              "podSpec": {"automountServiceAccountToken": true},
+              "container": {"securityContext": {"readOnlyRootFilesystem": false}}}\
+            """);
+    JsonNode pod = one(objects, "Deployment").at(POD);
+    JsonNode security = pod.at("/containers/0/securityContext");
+
+    assertThat(pod.path("runtimeClassName").asString()).isEqualTo("nvidia");
+    assertThat(pod.path("serviceAccountName").asString()).isEqualTo("uploads");
+    assertThat(pod.path("automountServiceAccountToken").asBoolean()).isTrue();
+    assertThat(security.path("readOnlyRootFilesystem").asString()).isEqualTo("false");
+    assertThat(security.at("/capabilities/drop/0").asString()).isEqualTo("ALL");
+    assertThat(one(objects, "StatefulSet")).isEqualTo(requester());
+  }
+
+  @Test
+  void chartRendersAsADependencyWithAnAlias(@TempDir Path parent) throws IOException {
+    FileSystemUtils.copyRecursively(Helm.CHART, parent.resolve("charts/grapevine"));
+    Files.writeString(
+        parent.resolve("Chart.yaml"),
+        """
+        apiVersion: v2
+        name: shop
+        version: 1.0.0
+        dependencies:
+          - {name: grapevine, version: "*", alias: jobQueue, condition: jobQueue.enabled}
+        """);
+    Files.writeString(
+        parent.resolve("values.yaml"),
+        """
+        jobQueue:
+          enabled: true
+          image: {repository: grapevine}
+          workers: {default: null, mail: {replicas: 1}}
+        """);
+
+    assertThat(helm.run("template", "shop", parent.toString()).output())
+        .contains("name: shop-jobqueue-requester", "name: shop-jobqueue-worker-mail")
+        .doesNotContain("worker-default");
   }
 
   @Test
@@ -617,6 +723,7 @@ class HelmChartTest {
     "requester.configuration.grapevine.storage.maxKeptSize=1GB, 1587MB/1190MB//198MB",
     "requester.extraEnv[0].name=GRAPEVINE_JOBS_MAX_CLIENT_WAITING_SIZE, 1587MB//396MB/198MB",
     "requester.persistence.enabled=false, ///",
+    "storage.bucket=s3://files, ///",
     "storage.url=jdbc:postgresql://db/jobs, ///",
     "requester.configuration.grapevine.storage.url=jdbc:postgresql://db/jobs, ///",
     "requester.extraEnv[0].name=GRAPEVINE_STORAGE_URL, ///"
@@ -636,6 +743,8 @@ class HelmChartTest {
   @Test
   void unknownValuesAreRefused() {
     assertRefused("requester.image=my-tasks:1", "/requester/image");
+    assertRefused("joinService.host=node.example:4001", "/joinService/host");
+    assertRefused("requester.container.env[0].name=A", "/requester/container/env");
     assertRefused("peers.slots=3", "peers");
     assertRefused("workers.default.slots=3", "slots");
     assertRefused("workers.Large.replicas=1", "Large");
