@@ -15,6 +15,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -114,9 +115,10 @@ class JobResultTest extends RestTest {
   @Test
   void deletedResultBreaksTheAnswerOff() throws Exception {
     Job job = service.given("echo", "1", Map.of());
+    AtomicBoolean isChecked = new AtomicBoolean();
     Bytes.Source deleted =
         position -> {
-          if (position > 0) {
+          if (position > 0 && isChecked.getAndSet(true)) {
             throw new IOException("the content was deleted");
           }
           return "x".repeat(Bytes.MAX_PIECE).getBytes(UTF_8);
@@ -129,6 +131,7 @@ class JobResultTest extends RestTest {
 
     assertThatThrownBy(() -> CLIENT.send(request, BodyHandlers.ofByteArray()))
         .isInstanceOf(IOException.class);
+    assertThat(CLIENT.send(request, BodyHandlers.discarding()).statusCode()).isEqualTo(503);
   }
 
   @Test
