@@ -4,13 +4,12 @@ import io.grapevine.libp2p.noise.NoiseException.Reason;
 import java.security.GeneralSecurityException;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
-import javax.crypto.spec.IvParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One direction of a secure channel: ChaCha20-Poly1305 (RFC 8439) under one key, with a counter as
- * nonce that never repeats. A failure ends it for good and drops the key. For one thread at a time.
+ * One direction of a secure channel: a {@link NoiseCipher} under one key, with a counter as nonce
+ * that never repeats. A failure ends it for good and drops the key. For one thread at a time.
  */
 public final class CipherState {
 
@@ -23,31 +22,29 @@ public final class CipherState {
   /** Most plaintext of one message. */
   public static final int MAX_PLAINTEXT_BYTES = MAX_MESSAGE_BYTES - TAG_BYTES;
 
-  private static final String ALGORITHM = "ChaCha20-Poly1305";
-  private static final int NONCE_BYTES = 12;
-  private static final int COUNTER_OFFSET = 4;
   private static final byte[] NO_DATA = {};
 
   /** 2^64 - 1, which Noise sets aside. */
   private static final long RESERVED_NONCE = -1;
 
   private final Cipher cipher;
-  private final byte[] nonceBytes = new byte[NONCE_BYTES];
+  private final NoiseCipher kind;
   private @Nullable SecretKeySpec key;
   private long nonce;
 
-  CipherState(byte[] key) {
-    this(key, 0);
+  CipherState(NoiseCipher kind, byte[] key) {
+    this(kind, key, 0);
   }
 
   /** Begins at a later nonce, as after {@code nonce} messages. */
-  CipherState(byte[] key, long nonce) {
-    this.key = new SecretKeySpec(key, "ChaCha20");
+  CipherState(NoiseCipher kind, byte[] key, long nonce) {
+    this.key = new SecretKeySpec(key, kind.keyAlgorithm);
+    this.kind = kind;
     this.nonce = nonce;
     try {
-      this.cipher = Cipher.getInstance(ALGORITHM);
+      this.cipher = Cipher.getInstance(kind.transformation);
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every JDK has " + ALGORITHM, e);
+      throw new IllegalStateException("every JDK has " + kind.transformation, e);
     }
   }
 
@@ -108,7 +105,9 @@ public final class CipherState {
     if (current == null) {
       throw new IllegalStateException("the channel has ended");
     }
-    key = new SecretKeySpec(SymmetricState.derive(current.getEncoded(), secret)[0], "ChaCha20");
+    key =
+        new SecretKeySpec(
+            SymmetricState.derive(current.getEncoded(), secret)[0], kind.keyAlgorithm);
   }
 
   /** Drops the key; nothing can be encrypted or decrypted afterwards. */
@@ -127,12 +126,8 @@ public final class CipherState {
       destroy();
       throw new NoiseException(Reason.NONCES_EXHAUSTED, "Noise key has no nonce left");
     }
-    for (int i = 0; i < Long.BYTES; i++) {
-      nonceBytes[COUNTER_OFFSET + i] = (byte) (nonce >>> (8 * i));
-    }
-    nonce++;
     try {
-      cipher.init(mode, current, new IvParameterSpec(nonceBytes));
+      cipher.init(mode, current, kind.nonce(nonce++));
       if (associated.length > 0) {
         cipher.updateAAD(associated);
       }

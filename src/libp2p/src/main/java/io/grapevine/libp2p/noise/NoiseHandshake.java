@@ -20,9 +20,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NoiseHandshake {
 
-  /** The protocol id under which the handshake is negotiated. */
-  public static final String PROTOCOL_ID = "/noise";
-
   private static final byte[] NO_BYTES = {};
 
   private final NoiseIdentity identity;
@@ -60,6 +57,7 @@ public final class NoiseHandshake {
   }
 
   private NoiseHandshake(
+      NoiseCipher cipher,
       NoiseIdentity identity,
       @Nullable PeerId expectedPeer,
       List<String> muxers,
@@ -71,7 +69,8 @@ public final class NoiseHandshake {
     this.identity = identity;
     this.expectedPeer = expectedPeer;
     this.muxers = List.copyOf(muxers);
-    this.xx = new XxHandshake(NO_BYTES, identity.staticKey(), () -> DhKeyPair.generate(random));
+    this.xx =
+        new XxHandshake(cipher, NO_BYTES, identity.staticKey(), () -> DhKeyPair.generate(random));
     this.initiator = initiator;
     this.stage = initiator ? Stage.SENDS_FIRST : Stage.AWAITS_FIRST;
   }
@@ -82,20 +81,24 @@ public final class NoiseHandshake {
    * @param muxers our multiplexers in order of preference; empty leaves the choice to a negotiation
    */
   public static NoiseHandshake initiator(
-      NoiseIdentity identity, PeerId expectedPeer, List<String> muxers, SecureRandom random) {
-    return new NoiseHandshake(identity, expectedPeer, muxers, random, true);
+      NoiseCipher cipher,
+      NoiseIdentity identity,
+      PeerId expectedPeer,
+      List<String> muxers,
+      SecureRandom random) {
+    return new NoiseHandshake(cipher, identity, expectedPeer, muxers, random, true);
   }
 
   /** The side that dialled and accepts any peer. */
   public static NoiseHandshake initiator(
-      NoiseIdentity identity, List<String> muxers, SecureRandom random) {
-    return new NoiseHandshake(identity, null, muxers, random, true);
+      NoiseCipher cipher, NoiseIdentity identity, List<String> muxers, SecureRandom random) {
+    return new NoiseHandshake(cipher, identity, null, muxers, random, true);
   }
 
   /** The side that was dialled. */
   public static NoiseHandshake responder(
-      NoiseIdentity identity, List<String> muxers, SecureRandom random) {
-    return new NoiseHandshake(identity, null, muxers, random, false);
+      NoiseCipher cipher, NoiseIdentity identity, List<String> muxers, SecureRandom random) {
+    return new NoiseHandshake(cipher, identity, null, muxers, random, false);
   }
 
   /** The first message; the initiator calls this once, the responder never. */

@@ -16,23 +16,25 @@ import org.jspecify.annotations.Nullable;
  */
 final class SymmetricState {
 
-  /** Exactly as long as a hash, so it is the first transcript hash without being hashed. */
-  private static final String PROTOCOL_NAME = "Noise_XX_25519_ChaChaPoly_SHA256";
-
   private static final String HMAC = "HmacSHA256";
 
+  private final NoiseCipher kind;
   private final MessageDigest sha256;
   private byte[] chainingKey;
   private byte[] hash;
   private @Nullable CipherState cipher;
 
-  SymmetricState(byte[] prologue) {
+  SymmetricState(NoiseCipher kind, byte[] prologue) {
+    this.kind = kind;
     try {
       this.sha256 = MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("every JDK has SHA-256", e);
     }
-    this.hash = PROTOCOL_NAME.getBytes(StandardCharsets.US_ASCII);
+    // A name that is no longer than a hash is padded with zeros, and not hashed.
+    this.hash =
+        Arrays.copyOf(
+            kind.protocolName.getBytes(StandardCharsets.US_ASCII), sha256.getDigestLength());
     this.chainingKey = hash.clone();
     mixHash(prologue);
   }
@@ -47,7 +49,7 @@ final class SymmetricState {
     Arrays.fill(secret, (byte) 0);
     Arrays.fill(chainingKey, (byte) 0);
     chainingKey = derived[0];
-    cipher = new CipherState(derived[1]);
+    cipher = new CipherState(kind, derived[1]);
     Arrays.fill(derived[1], (byte) 0);
   }
 
@@ -86,7 +88,7 @@ final class SymmetricState {
   CipherState[] split() {
     byte[][] derived = derive(chainingKey, new byte[0]);
     destroy();
-    CipherState[] ciphers = {new CipherState(derived[0]), new CipherState(derived[1])};
+    CipherState[] ciphers = {new CipherState(kind, derived[0]), new CipherState(kind, derived[1])};
     Arrays.fill(derived[0], (byte) 0);
     Arrays.fill(derived[1], (byte) 0);
     return ciphers;

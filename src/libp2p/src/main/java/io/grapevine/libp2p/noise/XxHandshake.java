@@ -32,8 +32,9 @@ final class XxHandshake {
   // Generated with the side's first message, so that a silent stranger costs nothing.
   private @Nullable DhKeyPair ownEphemeral;
 
-  XxHandshake(byte[] prologue, DhKeyPair ownStatic, Supplier<DhKeyPair> ephemeralKeys) {
-    this.symmetric = new SymmetricState(prologue);
+  XxHandshake(
+      NoiseCipher cipher, byte[] prologue, DhKeyPair ownStatic, Supplier<DhKeyPair> ephemeralKeys) {
+    this.symmetric = new SymmetricState(cipher, prologue);
     this.ownStatic = ownStatic;
     this.ephemeralKeys = ephemeralKeys;
   }

@@ -1,7 +1,11 @@
 package io.grapevine.libp2p.transport;
 
+import static java.util.Objects.requireNonNull;
+
+import com.sun.management.HotSpotDiagnosticMXBean;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multistream.MultistreamSelect;
+import io.grapevine.libp2p.noise.NoiseCipher;
 import io.grapevine.libp2p.noise.NoiseHandshake;
 import io.grapevine.libp2p.noise.NoiseIdentity;
 import io.grapevine.libp2p.noise.NoiseSession;
@@ -14,10 +18,13 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -28,7 +35,6 @@ import java.util.Optional;
  */
 public final class Upgrader {
   private static final String YAMUX = "/yamux/1.0.0";
-  private static final List<String> SECURITY = List.of(NoiseHandshake.PROTOCOL_ID);
 
   private final NoiseIdentity identity;
   private final SecureRandom random;
@@ -36,6 +42,9 @@ public final class Upgrader {
   private final ByteBudget memory;
   private final Optional<Greeting> greeting;
   private final List<String> muxers;
+
+  /** The ciphers by their protocol ids, the preferred one first. */
+  private final Map<String, NoiseCipher> ciphers = new LinkedHashMap<>();
 
   /**
    * @param memory shared out among the connections
@@ -53,6 +62,21 @@ public final class Upgrader {
     this.identity = identity;
     this.random = random;
     this.times = times;
+    // Other implementations have no greeting, and would need a round trip to refuse AES-GCM.
+    if (greeting.isPresent() && hasAesInstructions()) {
+      ciphers.put(NoiseCipher.AES_GCM.protocolId(), NoiseCipher.AES_GCM);
+    }
+    ciphers.put(NoiseCipher.CHACHA_POLY.protocolId(), NoiseCipher.CHACHA_POLY);
+  }
+
+  /** Without them, as on a Raspberry Pi 4, AES is the slower cipher. */
+  static boolean hasAesInstructions() {
+    try {
+      var jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+      return jvm != null && Boolean.parseBoolean(jvm.getVMOption("UseAES").getValue());
+    } catch (IllegalArgumentException | LinkageError otherJvm) {
+      return false;
+    }
   }
 
   /**
@@ -80,19 +104,20 @@ public final class Upgrader {
                 ? ProtectedSocket.dialed(socket, key.get(), random)
                 : ProtectedSocket.plain(socket),
         (in, out) -> {
-          proposeSecurity(in, out);
+          NoiseCipher cipher = proposeSecurity(in, out);
           NoiseHandshake handshake =
               expected.isPresent()
-                  ? NoiseHandshake.initiator(identity, expected.get(), muxers, random)
-                  : NoiseHandshake.initiator(identity, muxers, random);
+                  ? NoiseHandshake.initiator(cipher, identity, expected.get(), muxers, random)
+                  : NoiseHandshake.initiator(cipher, identity, muxers, random);
           return initiate(handshake, in, out);
         });
   }
 
   /** With another network key the answer decrypts to noise instead of the multistream header. */
-  private static void proposeSecurity(InputStream in, OutputStream out) throws IOException {
+  private NoiseCipher proposeSecurity(InputStream in, OutputStream out) throws IOException {
     try {
-      require(MultistreamSelect.propose(in, out, SECURITY));
+      List<String> ids = List.copyOf(ciphers.keySet());
+      return requireNonNull(ciphers.get(require(MultistreamSelect.propose(in, out, ids))));
     } catch (MalformedException unreadable) {
       throw new ForeignNetworkException("the remote has another network key", unreadable);
     }
@@ -117,8 +142,9 @@ public final class Upgrader {
                 ? ProtectedSocket.plain(socket)
                 : ProtectedSocket.accepted(socket, keys, limited, random),
         (in, out) -> {
-          MultistreamSelect.answer(in, out, SECURITY::contains);
-          NoiseHandshake handshake = NoiseHandshake.responder(identity, muxers, random);
+          NoiseCipher cipher =
+              requireNonNull(ciphers.get(MultistreamSelect.answer(in, out, ciphers::containsKey)));
+          NoiseHandshake handshake = NoiseHandshake.responder(cipher, identity, muxers, random);
           return complete(handshake, in, out);
         });
   }
@@ -230,10 +256,10 @@ public final class Upgrader {
             .array());
   }
 
-  private static void require(Optional<String> agreed) throws IOException {
-    if (agreed.isEmpty()) {
-      throw new IOException(
-          "remote speaks no protocol of ours for securing or sharing a connection");
-    }
+  private static String require(Optional<String> agreed) throws IOException {
+    return agreed.orElseThrow(
+        () ->
+            new IOException(
+                "remote speaks no protocol of ours for securing or sharing a connection"));
   }
 }

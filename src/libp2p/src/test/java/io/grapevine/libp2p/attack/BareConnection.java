@@ -1,5 +1,6 @@
 package io.grapevine.libp2p.attack;
 
+import static io.grapevine.libp2p.noise.NoiseCipher.CHACHA_POLY;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.libp2p.identity.KeyPair;
@@ -59,12 +60,12 @@ final class BareConnection implements Closeable {
     KeyPair keys = KeyPair.generate(random);
     DataInputStream in = new DataInputStream(socket.getInputStream());
     OutputStream out = socket.getOutputStream();
-    if (MultistreamSelect.propose(in, out, List.of(NoiseHandshake.PROTOCOL_ID)).isEmpty()) {
+    if (MultistreamSelect.propose(in, out, List.of(CHACHA_POLY.protocolId())).isEmpty()) {
       throw new IOException("the target does not speak Noise");
     }
     NoiseHandshake handshake =
         NoiseHandshake.initiator(
-            NoiseIdentity.create(keys, random), List.of("/yamux/1.0.0"), random);
+            CHACHA_POLY, NoiseIdentity.create(keys, random), List.of("/yamux/1.0.0"), random);
     write(out, handshake.start());
     byte[] answer = new byte[in.readUnsignedShort()];
     in.readFully(answer);

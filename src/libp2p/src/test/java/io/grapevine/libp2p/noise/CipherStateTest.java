@@ -1,5 +1,6 @@
 package io.grapevine.libp2p.noise;
 
+import static io.grapevine.libp2p.noise.NoiseCipher.CHACHA_POLY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -32,7 +33,7 @@ class CipherStateTest {
                 + "49e617d91d361094fa68f0ff77987130305beaba2eda04df997b714d6c6f2c29"
                 + "a6ad5cb4022b02709b"
                 + "eead9d67890cbb22392336fea1851f38");
-    CipherState receiver = new CipherState(key, 0x0807060504030201L);
+    CipherState receiver = new CipherState(CHACHA_POLY, key, 0x0807060504030201L);
     byte[] plain = new byte[ciphertext.length - CipherState.TAG_BYTES];
     receiver.decrypt(associated, ciphertext, 0, ciphertext.length, plain, 0);
     assertThat(new String(plain, StandardCharsets.UTF_8))
@@ -42,8 +43,8 @@ class CipherStateTest {
 
   @Test
   void cipherDecryptsInPlaceWhatWasEncryptedInPlace() throws Exception {
-    CipherState sender = new CipherState(KEY);
-    CipherState receiver = new CipherState(KEY);
+    CipherState sender = new CipherState(CHACHA_POLY, KEY);
+    CipherState receiver = new CipherState(CHACHA_POLY, KEY);
     Randomised.runs(200)
         .check(
             random -> {
@@ -61,14 +62,15 @@ class CipherStateTest {
   @Test
   void cipherLimitsTheLengthOfAMessage() throws Exception {
     byte[] buffer = new byte[CipherState.MAX_MESSAGE_BYTES + 1];
-    CipherState sender = new CipherState(KEY);
+    CipherState sender = new CipherState(CHACHA_POLY, KEY);
     int sealed = sender.encrypt(buffer, 0, CipherState.MAX_PLAINTEXT_BYTES, buffer, 0);
     assertThat(sealed).isEqualTo(65_535);
-    assertThat(new CipherState(KEY).decrypt(buffer, 0, sealed, buffer, 0)).isEqualTo(65_519);
+    assertThat(new CipherState(CHACHA_POLY, KEY).decrypt(buffer, 0, sealed, buffer, 0))
+        .isEqualTo(65_519);
     assertThatThrownBy(
             () -> sender.encrypt(buffer, 0, CipherState.MAX_PLAINTEXT_BYTES + 1, buffer, 0))
         .isInstanceOf(IllegalArgumentException.class);
-    CipherState receiver = new CipherState(KEY);
+    CipherState receiver = new CipherState(CHACHA_POLY, KEY);
     failsWith(Reason.MALFORMED, () -> receiver.decrypt(buffer, 0, buffer.length, buffer, 0));
   }
 
@@ -76,7 +78,7 @@ class CipherStateTest {
   void cipherRefusesMessagesShorterThanATag() {
     for (int length = 0; length < CipherState.TAG_BYTES; length++) {
       int shortened = length;
-      CipherState receiver = new CipherState(KEY);
+      CipherState receiver = new CipherState(CHACHA_POLY, KEY);
       failsWith(
           Reason.MALFORMED, () -> receiver.decrypt(new byte[16], 0, shortened, new byte[16], 0));
     }
@@ -87,7 +89,7 @@ class CipherStateTest {
     byte[] message = sealed(0, "genuine");
     byte[] forged = message.clone();
     forged[3] ^= 1;
-    CipherState receiver = new CipherState(KEY);
+    CipherState receiver = new CipherState(CHACHA_POLY, KEY);
     failsWith(Reason.NOT_AUTHENTIC, () -> open(receiver, forged));
     assertThatThrownBy(() -> open(receiver, message)).isInstanceOf(IllegalStateException.class);
   }
@@ -96,22 +98,22 @@ class CipherStateTest {
   void cipherRefusesRepeatedSkippedAndCutMessages() throws Exception {
     byte[] first = sealed(0, "first");
     byte[] second = sealed(1, "second");
-    CipherState repeating = new CipherState(KEY);
+    CipherState repeating = new CipherState(CHACHA_POLY, KEY);
     open(repeating, first);
     failsWith(Reason.NOT_AUTHENTIC, () -> open(repeating, first));
-    CipherState skipping = new CipherState(KEY);
+    CipherState skipping = new CipherState(CHACHA_POLY, KEY);
     failsWith(Reason.NOT_AUTHENTIC, () -> open(skipping, second));
     for (int length = CipherState.TAG_BYTES; length < first.length; length++) {
       byte[] cut = Arrays.copyOf(first, length);
-      CipherState receiver = new CipherState(KEY);
+      CipherState receiver = new CipherState(CHACHA_POLY, KEY);
       failsWith(Reason.NOT_AUTHENTIC, () -> open(receiver, cut));
     }
   }
 
   @Test
   void cipherEndsBeforeTheReservedNonce() throws Exception {
-    CipherState sender = new CipherState(KEY, -2);
-    CipherState receiver = new CipherState(KEY, -2);
+    CipherState sender = new CipherState(CHACHA_POLY, KEY, -2);
+    CipherState receiver = new CipherState(CHACHA_POLY, KEY, -2);
     byte[] buffer = new byte[32];
     sender.encrypt(buffer, 0, 16, buffer, 0);
     receiver.decrypt(buffer, 0, 32, buffer, 0);
@@ -123,7 +125,7 @@ class CipherStateTest {
 
   @Test
   void cipherEncryptsNothingAfterItWasDestroyed() {
-    CipherState sender = new CipherState(KEY);
+    CipherState sender = new CipherState(CHACHA_POLY, KEY);
     sender.destroy();
     assertThatThrownBy(() -> sender.encrypt(new byte[0], 0, 0, new byte[16], 0))
         .isInstanceOf(IllegalStateException.class);
@@ -132,7 +134,7 @@ class CipherStateTest {
   private static byte[] sealed(long nonce, String text) throws NoiseException {
     byte[] plain = text.getBytes(StandardCharsets.UTF_8);
     byte[] out = new byte[plain.length + CipherState.TAG_BYTES];
-    new CipherState(KEY, nonce).encrypt(plain, 0, plain.length, out, 0);
+    new CipherState(CHACHA_POLY, KEY, nonce).encrypt(plain, 0, plain.length, out, 0);
     return out;
   }
 

@@ -1,5 +1,7 @@
 package io.grapevine.libp2p.noise;
 
+import static io.grapevine.libp2p.noise.NoiseCipher.CHACHA_POLY;
+
 import io.grapevine.libp2p.fuzz.Claims;
 import io.grapevine.libp2p.fuzz.FuzzTarget;
 import io.grapevine.libp2p.fuzz.InputCursor;
@@ -40,8 +42,10 @@ public final class NoiseHandshakeFuzz implements FuzzTarget {
     InputCursor in = new InputCursor(input);
     int position = in.below(3);
     NoiseHandshake initiator =
-        NoiseHandshake.initiator(dialer, listener.peerId(), MUXERS, TestKeys.constant(21));
-    NoiseHandshake responder = NoiseHandshake.responder(listener, MUXERS, TestKeys.constant(22));
+        NoiseHandshake.initiator(
+            CHACHA_POLY, dialer, listener.peerId(), MUXERS, TestKeys.constant(21));
+    NoiseHandshake responder =
+        NoiseHandshake.responder(CHACHA_POLY, listener, MUXERS, TestKeys.constant(22));
     boolean sound = true;
     byte[] message = initiator.start();
     NoiseHandshake[] receivers = {responder, initiator, responder};

@@ -1,5 +1,6 @@
 package io.grapevine.libp2p.noise;
 
+import static io.grapevine.libp2p.noise.NoiseCipher.CHACHA_POLY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -56,16 +57,17 @@ class NoiseHandshakeTest {
 
   @Test
   void handshakeFailsIfNoMuxerIsCommon() throws Exception {
-    NoiseHandshake initiator = NoiseHandshake.initiator(ALICE, List.of("/a"), RANDOM);
-    NoiseHandshake responder = NoiseHandshake.responder(BOB, List.of("/b"), RANDOM);
+    NoiseHandshake initiator = NoiseHandshake.initiator(CHACHA_POLY, ALICE, List.of("/a"), RANDOM);
+    NoiseHandshake responder = NoiseHandshake.responder(CHACHA_POLY, BOB, List.of("/b"), RANDOM);
     byte[] second = reply(responder, initiator.start());
     failsWith(Reason.NO_COMMON_MUXER, () -> initiator.receive(second));
   }
 
   @Test
   void handshakeFailsIfAnotherPeerAnswers() throws Exception {
-    NoiseHandshake initiator = NoiseHandshake.initiator(ALICE, ALICE.peerId(), NONE, RANDOM);
-    NoiseHandshake responder = NoiseHandshake.responder(BOB, NONE, RANDOM);
+    NoiseHandshake initiator =
+        NoiseHandshake.initiator(CHACHA_POLY, ALICE, ALICE.peerId(), NONE, RANDOM);
+    NoiseHandshake responder = NoiseHandshake.responder(CHACHA_POLY, BOB, NONE, RANDOM);
     byte[] second = reply(responder, initiator.start());
     failsWith(Reason.IDENTITY_MISMATCH, () -> initiator.receive(second));
   }
@@ -73,8 +75,10 @@ class NoiseHandshakeTest {
   @Test
   void handshakeFailsIfTheStaticKeyIsSignedForAnother() throws Exception {
     XxHandshake impostor =
-        new XxHandshake(new byte[0], DhKeyPair.generate(RANDOM), () -> DhKeyPair.generate(RANDOM));
-    NoiseHandshake initiator = NoiseHandshake.initiator(ALICE, BOB.peerId(), NONE, RANDOM);
+        new XxHandshake(
+            CHACHA_POLY, new byte[0], DhKeyPair.generate(RANDOM), () -> DhKeyPair.generate(RANDOM));
+    NoiseHandshake initiator =
+        NoiseHandshake.initiator(CHACHA_POLY, ALICE, BOB.peerId(), NONE, RANDOM);
     impostor.readFirst(initiator.start());
     byte[] second = impostor.writeSecond(BOB.payload(NONE).encode());
     failsWith(Reason.NOT_AUTHENTIC, () -> initiator.receive(second));
@@ -83,8 +87,9 @@ class NoiseHandshakeTest {
   @Test
   void handshakeFailsAsResponderIfTheStaticKeyIsSignedForAnother() throws Exception {
     XxHandshake impostor =
-        new XxHandshake(new byte[0], DhKeyPair.generate(RANDOM), () -> DhKeyPair.generate(RANDOM));
-    NoiseHandshake responder = NoiseHandshake.responder(BOB, NONE, RANDOM);
+        new XxHandshake(
+            CHACHA_POLY, new byte[0], DhKeyPair.generate(RANDOM), () -> DhKeyPair.generate(RANDOM));
+    NoiseHandshake responder = NoiseHandshake.responder(CHACHA_POLY, BOB, NONE, RANDOM);
     impostor.readSecond(reply(responder, impostor.writeFirst(new byte[0])));
     byte[] third = impostor.writeThird(ALICE.payload(NONE).encode());
     failsWith(Reason.NOT_AUTHENTIC, () -> responder.receive(third));
@@ -96,8 +101,11 @@ class NoiseHandshakeTest {
     for (byte[] payload : payloads) {
       XxHandshake foreign =
           new XxHandshake(
-              new byte[0], DhKeyPair.generate(RANDOM), () -> DhKeyPair.generate(RANDOM));
-      NoiseHandshake initiator = NoiseHandshake.initiator(ALICE, NONE, RANDOM);
+              CHACHA_POLY,
+              new byte[0],
+              DhKeyPair.generate(RANDOM),
+              () -> DhKeyPair.generate(RANDOM));
+      NoiseHandshake initiator = NoiseHandshake.initiator(CHACHA_POLY, ALICE, NONE, RANDOM);
       foreign.readFirst(initiator.start());
       byte[] second = foreign.writeSecond(payload);
       failsWith(Reason.MALFORMED, () -> initiator.receive(second));
@@ -106,17 +114,17 @@ class NoiseHandshakeTest {
 
   @Test
   void handshakeFailsOnMessagesCutAtEveryByte() throws Exception {
-    NoiseHandshake source = NoiseHandshake.initiator(ALICE, NONE, RANDOM);
+    NoiseHandshake source = NoiseHandshake.initiator(CHACHA_POLY, ALICE, NONE, RANDOM);
     byte[] first = source.start();
-    byte[] second = reply(NoiseHandshake.responder(BOB, NONE, RANDOM), first);
+    byte[] second = reply(NoiseHandshake.responder(CHACHA_POLY, BOB, NONE, RANDOM), first);
     for (int length = 0; length < first.length; length++) {
       byte[] cut = Arrays.copyOf(first, length);
-      NoiseHandshake responder = NoiseHandshake.responder(BOB, NONE, RANDOM);
+      NoiseHandshake responder = NoiseHandshake.responder(CHACHA_POLY, BOB, NONE, RANDOM);
       assertThatThrownBy(() -> responder.receive(cut)).isInstanceOf(NoiseException.class);
     }
     for (int length = 0; length < second.length; length++) {
       byte[] cut = Arrays.copyOf(second, length);
-      NoiseHandshake initiator = NoiseHandshake.initiator(ALICE, NONE, RANDOM);
+      NoiseHandshake initiator = NoiseHandshake.initiator(CHACHA_POLY, ALICE, NONE, RANDOM);
       initiator.start();
       assertThatThrownBy(() -> initiator.receive(cut)).isInstanceOf(NoiseException.class);
     }
@@ -127,8 +135,8 @@ class NoiseHandshakeTest {
     Randomised.runs(100)
         .check(
             random -> {
-              NoiseHandshake initiator = NoiseHandshake.initiator(ALICE, NONE, RANDOM);
-              NoiseHandshake responder = NoiseHandshake.responder(BOB, NONE, RANDOM);
+              NoiseHandshake initiator = NoiseHandshake.initiator(CHACHA_POLY, ALICE, NONE, RANDOM);
+              NoiseHandshake responder = NoiseHandshake.responder(CHACHA_POLY, BOB, NONE, RANDOM);
               byte[] second = reply(responder, initiator.start());
               boolean changeThird = random.nextBoolean();
               if (!changeThird) {
@@ -145,8 +153,9 @@ class NoiseHandshakeTest {
 
   @Test
   void handshakeCannotContinueAfterAFailure() throws Exception {
-    NoiseHandshake initiator = NoiseHandshake.initiator(ALICE, NONE, RANDOM);
-    byte[] second = reply(NoiseHandshake.responder(BOB, NONE, RANDOM), initiator.start());
+    NoiseHandshake initiator = NoiseHandshake.initiator(CHACHA_POLY, ALICE, NONE, RANDOM);
+    byte[] second =
+        reply(NoiseHandshake.responder(CHACHA_POLY, BOB, NONE, RANDOM), initiator.start());
     assertThatThrownBy(() -> initiator.receive(new byte[100])).isInstanceOf(NoiseException.class);
     assertThatThrownBy(() -> initiator.receive(second)).isInstanceOf(IllegalStateException.class);
     assertThatThrownBy(initiator::start).isInstanceOf(IllegalStateException.class);
@@ -154,24 +163,25 @@ class NoiseHandshakeTest {
 
   @Test
   void handshakeKeepsToItsRole() {
-    NoiseHandshake responder = NoiseHandshake.responder(BOB, NONE, RANDOM);
+    NoiseHandshake responder = NoiseHandshake.responder(CHACHA_POLY, BOB, NONE, RANDOM);
     assertThatThrownBy(responder::start).isInstanceOf(IllegalStateException.class);
-    NoiseHandshake initiator = NoiseHandshake.initiator(ALICE, NONE, RANDOM);
+    NoiseHandshake initiator = NoiseHandshake.initiator(CHACHA_POLY, ALICE, NONE, RANDOM);
     assertThatThrownBy(() -> initiator.receive(new byte[32]))
         .isInstanceOf(IllegalStateException.class);
   }
 
   @Test
   void handshakeFailsOnAnEphemeralKeyOfLowOrder() {
-    NoiseHandshake responder = NoiseHandshake.responder(BOB, NONE, RANDOM);
+    NoiseHandshake responder = NoiseHandshake.responder(CHACHA_POLY, BOB, NONE, RANDOM);
     failsWith(Reason.MALFORMED, () -> responder.receive(new byte[32]));
   }
 
   @Test
   void handshakeDoesNotUseAPayloadInTheFirstMessage() throws Exception {
     XxHandshake foreign =
-        new XxHandshake(new byte[0], ALICE.staticKey(), () -> DhKeyPair.generate(RANDOM));
-    NoiseHandshake responder = NoiseHandshake.responder(BOB, NONE, RANDOM);
+        new XxHandshake(
+            CHACHA_POLY, new byte[0], ALICE.staticKey(), () -> DhKeyPair.generate(RANDOM));
+    NoiseHandshake responder = NoiseHandshake.responder(CHACHA_POLY, BOB, NONE, RANDOM);
     foreign.readSecond(
         reply(responder, foreign.writeFirst("early".getBytes(StandardCharsets.UTF_8))));
     Step last = responder.receive(foreign.writeThird(ALICE.payload(NONE).encode()));
@@ -179,8 +189,9 @@ class NoiseHandshakeTest {
   }
 
   private static Sessions shake(List<String> initiators, List<String> responders) throws Exception {
-    NoiseHandshake initiator = NoiseHandshake.initiator(ALICE, BOB.peerId(), initiators, RANDOM);
-    NoiseHandshake responder = NoiseHandshake.responder(BOB, responders, RANDOM);
+    NoiseHandshake initiator =
+        NoiseHandshake.initiator(CHACHA_POLY, ALICE, BOB.peerId(), initiators, RANDOM);
+    NoiseHandshake responder = NoiseHandshake.responder(CHACHA_POLY, BOB, responders, RANDOM);
     byte[] second = reply(responder, initiator.start());
     Step.Established ofInitiator = (Step.Established) initiator.receive(second);
     Step.Established ofResponder = (Step.Established) responder.receive(ofInitiator.message());

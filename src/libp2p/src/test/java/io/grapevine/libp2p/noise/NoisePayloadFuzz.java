@@ -1,5 +1,7 @@
 package io.grapevine.libp2p.noise;
 
+import static io.grapevine.libp2p.noise.NoiseCipher.CHACHA_POLY;
+
 import io.grapevine.libp2p.fuzz.Claims;
 import io.grapevine.libp2p.fuzz.Cost;
 import io.grapevine.libp2p.fuzz.FuzzTarget;
@@ -78,7 +80,8 @@ public final class NoisePayloadFuzz implements FuzzTarget {
 
   /** The victim is the responder and reads the third message. */
   private NoiseSession dialled(byte[] payload) throws NoiseException {
-    NoiseHandshake responder = NoiseHandshake.responder(victim, MUXERS, TestKeys.constant(22));
+    NoiseHandshake responder =
+        NoiseHandshake.responder(CHACHA_POLY, victim, MUXERS, TestKeys.constant(22));
     XxHandshake xx = xx(21);
     if (responder.receive(xx.writeFirst(NO_BYTES)) instanceof NoiseHandshake.Step.Reply reply) {
       xx.readSecond(reply.message());
@@ -90,7 +93,7 @@ public final class NoisePayloadFuzz implements FuzzTarget {
   /** The victim is the initiator and reads the second message. */
   private NoiseSession dialling(byte[] payload) throws NoiseException {
     NoiseHandshake initiator =
-        NoiseHandshake.initiator(victim, liar.peerId(), MUXERS, TestKeys.constant(22));
+        NoiseHandshake.initiator(CHACHA_POLY, victim, liar.peerId(), MUXERS, TestKeys.constant(22));
     XxHandshake xx = xx(21);
     xx.readFirst(initiator.start());
     return established(initiator.receive(xx.writeSecond(payload)));
@@ -98,7 +101,10 @@ public final class NoisePayloadFuzz implements FuzzTarget {
 
   private XxHandshake xx(int chance) {
     return new XxHandshake(
-        NO_BYTES, liar.staticKey(), () -> DhKeyPair.generate(TestKeys.constant(chance)));
+        CHACHA_POLY,
+        NO_BYTES,
+        liar.staticKey(),
+        () -> DhKeyPair.generate(TestKeys.constant(chance)));
   }
 
   private static NoiseSession established(NoiseHandshake.Step step) {

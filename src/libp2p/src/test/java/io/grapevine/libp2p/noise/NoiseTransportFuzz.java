@@ -1,5 +1,7 @@
 package io.grapevine.libp2p.noise;
 
+import static io.grapevine.libp2p.noise.NoiseCipher.CHACHA_POLY;
+
 import io.grapevine.libp2p.fuzz.Claims;
 import io.grapevine.libp2p.fuzz.FuzzTarget;
 import io.grapevine.libp2p.fuzz.InputCursor;
@@ -28,8 +30,8 @@ public final class NoiseTransportFuzz implements FuzzTarget {
     // A key of its own for each input: a fuzzer watches comparisons, sees the tag that would have
     // been right, and puts it into its next input.
     byte[] key = MessageDigest.getInstance("SHA-256").digest(input);
-    CipherState sender = new CipherState(key);
-    CipherState receiver = new CipherState(key);
+    CipherState sender = new CipherState(CHACHA_POLY, key);
+    CipherState receiver = new CipherState(CHACHA_POLY, key);
     List<byte[]> plain = new ArrayList<>();
     List<byte[]> sealed = new ArrayList<>();
     for (int i = in.below(MAX_MESSAGES); i >= 0; i--) {

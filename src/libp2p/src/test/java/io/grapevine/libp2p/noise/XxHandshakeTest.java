@@ -26,14 +26,15 @@ class XxHandshakeTest {
     XxHandshake side(String side) {
       DhKeyPair ephemeral = new DhKeyPair(value(side + "_ephemeral"));
       DhKeyPair ownStatic = new DhKeyPair(value(side + "_static"));
-      return new XxHandshake(value("init_prologue"), ownStatic, () -> ephemeral);
+      NoiseCipher cipher = NoiseCipher.valueOf(values.getOrDefault("cipher", "CHACHA_POLY"));
+      return new XxHandshake(cipher, value("init_prologue"), ownStatic, () -> ephemeral);
     }
   }
 
   @Test
   void handshakeMatchesEveryByteOfThePublicVectors() throws Exception {
     List<Vector> vectors = vectors();
-    assertThat(vectors).hasSize(2);
+    assertThat(vectors).hasSize(4);
     for (Vector vector : vectors) {
       XxHandshake initiator = vector.side("init");
       XxHandshake responder = vector.side("resp");

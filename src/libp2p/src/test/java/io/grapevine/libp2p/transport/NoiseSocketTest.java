@@ -1,5 +1,6 @@
 package io.grapevine.libp2p.transport;
 
+import static io.grapevine.libp2p.noise.NoiseCipher.CHACHA_POLY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -39,8 +40,8 @@ class NoiseSocketTest {
 
   @BeforeEach
   void record() throws IOException {
-    NoiseHandshake dialer = NoiseHandshake.initiator(identity(), List.of(), random);
-    NoiseHandshake listener = NoiseHandshake.responder(identity(), List.of(), random);
+    NoiseHandshake dialer = NoiseHandshake.initiator(CHACHA_POLY, identity(), List.of(), random);
+    NoiseHandshake listener = NoiseHandshake.responder(CHACHA_POLY, identity(), List.of(), random);
 
     if (!(listener.receive(dialer.start()) instanceof NoiseHandshake.Step.Reply(byte[] second)
         && dialer.receive(second)

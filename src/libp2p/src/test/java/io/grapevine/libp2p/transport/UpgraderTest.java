@@ -1,5 +1,7 @@
 package io.grapevine.libp2p.transport;
 
+import static io.grapevine.libp2p.noise.NoiseCipher.AES_GCM;
+import static io.grapevine.libp2p.noise.NoiseCipher.CHACHA_POLY;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -9,9 +11,13 @@ import io.grapevine.libp2p.multistream.MultistreamSelect;
 import io.grapevine.libp2p.noise.NoiseHandshake;
 import io.grapevine.libp2p.noise.NoiseIdentity;
 import io.grapevine.libp2p.noise.NoiseSession;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.pnet.Greeting;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.libp2p.resources.ByteBudget;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -25,6 +31,7 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -32,6 +39,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Tag("slow")
 @Execution(ExecutionMode.CONCURRENT)
@@ -78,6 +87,28 @@ class UpgraderTest {
     assertThat(dialed.noise().transcript()).isEqualTo(accepted.join().noise().transcript());
   }
 
+  @ParameterizedTest
+  @CsvSource({"true, true", "true, false", "false, true"})
+  void connectionUsesAesOnlyIfBothSidesHaveAGreeting(boolean atDialer, boolean atListener)
+      throws Exception {
+    var key = PreSharedKey.generate(random);
+    Upgrader answering = upgrader(NoiseIdentity.create(listenerKey, random), atListener);
+    var accepted =
+        new FutureTask<>(
+            () -> answering.accepted(RawConnection.of(far), List.of(key), SOON, recorder));
+    Thread.startVirtualThread(accepted);
+
+    MuxConnection dialed =
+        upgrader(dialerIdentity, atDialer)
+            .dialed(
+                RawConnection.of(near), Optional.empty(), Optional.of(key), SOON, new Recorder());
+
+    assertThat(List.of(dialed.noise().sender(), accepted.get().noise().receiver()))
+        .extracting("kind")
+        .containsOnly(
+            atDialer && atListener && Upgrader.hasAesInstructions() ? AES_GCM : CHACHA_POLY);
+  }
+
   @Test
   void connectionNegotiatesTheMuxerWithARemoteThatKnowsNoExtensions() throws Exception {
     CompletableFuture<MuxConnection> accepted = accept();
@@ -88,7 +119,8 @@ class UpgraderTest {
             near.getOutputStream(),
             System.nanoTime() + SOON.toNanos());
     MultistreamSelect.propose(in, near.getOutputStream(), List.of("/noise"));
-    NoiseHandshake handshake = NoiseHandshake.initiator(dialerIdentity, List.of(), random);
+    NoiseHandshake handshake =
+        NoiseHandshake.initiator(CHACHA_POLY, dialerIdentity, List.of(), random);
     NoiseSession session = Upgrader.initiate(handshake, in, near.getOutputStream());
     NoiseSocket channel =
         new NoiseSocket(ProtectedSocket.plain(RawConnection.of(near)), session, in);
@@ -208,7 +240,7 @@ class UpgraderTest {
             System.nanoTime() + SOON.toNanos());
     MultistreamSelect.propose(in, near.getOutputStream(), List.of("/noise"));
     NoiseHandshake handshake =
-        NoiseHandshake.initiator(dialerIdentity, List.of("/yamux/1.0.0"), random);
+        NoiseHandshake.initiator(CHACHA_POLY, dialerIdentity, List.of("/yamux/1.0.0"), random);
     NoiseSession session = Upgrader.initiate(handshake, in, near.getOutputStream());
     accepted.join().start();
     NoiseSocket channel =
@@ -315,11 +347,24 @@ class UpgraderTest {
     return result;
   }
 
+  private record SilentGreeting(String protocol) implements Greeting {
+    @Override
+    public void exchange(PeerId peer, boolean outbound, InputStream in, OutputStream out) {}
+  }
+
   private Upgrader upgrader(NoiseIdentity identity) {
+    return upgrader(identity, false);
+  }
+
+  private Upgrader upgrader(NoiseIdentity identity, boolean greets) {
     ConnectionTimes times =
         new ConnectionTimes(Duration.ofSeconds(5), Duration.ofSeconds(15), SOON, SOON);
     return new Upgrader(
-        identity, random, times, new ByteBudget(1 << 30, 1 << 30), Optional.empty());
+        identity,
+        random,
+        times,
+        new ByteBudget(1 << 30, 1 << 30),
+        greets ? Optional.of(new SilentGreeting("/greeting")) : Optional.empty());
   }
 
   /** Notes what a connection reports. */
