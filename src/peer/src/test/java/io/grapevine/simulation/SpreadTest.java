@@ -99,6 +99,21 @@ class SpreadTest {
     assertThat(requester.awards).as("no award is declined").isEqualTo(34);
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {20, 30, 40, 100, 300})
+  void burstThatTricklesInSpreadsEvenlyAlthoughItsFirstJobsLookSlow(int gapMillis) {
+    machines(64, 1, 64, 1, 64, 1);
+    oneByOne(40, 0.001);
+    machines.forEach(each -> each.done = 0);
+    for (int job = 0; job < 12; job++) {
+      requester.submit(Math.max(0.5, 0.0125 * gapMillis));
+      world.runFor(Duration.ofMillis(gapMillis));
+    }
+    world.untilDone();
+
+    assertThat(machines).extracting(each -> each.done).containsExactly(4, 4, 4);
+  }
+
   @Test
   void veryFirstBurstSpreadsAlthoughOneMachineAnswersMuchSooner() {
     machines(64, 1, 64, 1, 64, 1);

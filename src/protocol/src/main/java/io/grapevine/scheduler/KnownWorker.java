@@ -111,6 +111,7 @@ final class KnownWorker {
   private Instant heardAt = Instant.MIN;
   private @Nullable Instant bidAwaitedSince;
   private Instant workedAt = Instant.MIN;
+  private Instant deliveredAt = Instant.EPOCH;
   private boolean hasRun;
 
   /**
@@ -285,6 +286,7 @@ final class KnownWorker {
 
   /** Learns from a result how long runs and transfers take here. */
   void delivered(Attempt attempt, Usage usage, boolean isSlotKept, Instant now) {
+    deliveredAt = now;
     Stopwatch stopwatch = running.get(attempt.token);
     if (stopwatch != null) {
       if (isSlotKept) {
@@ -474,6 +476,25 @@ final class KnownWorker {
         own,
         expectedSeconds(usual, now)
             + Math.max(0, own - credit.transferSeconds(credit.usualPayloadSize())));
+  }
+
+  /**
+   * The seconds by which most of its current runs have taken longer than usual; may be negative.
+   */
+  double overrun(double usual, Instant now) {
+    return median(running.values(), now) - usualSeconds(usual);
+  }
+
+  /**
+   * The least expected seconds while the runs of another worker have this overrun. The jobs may
+   * simply have become longer, so a busy worker shows that it is faster only by delivering.
+   * Otherwise the one with the youngest runs would look fastest, and stay so with each new job.
+   */
+  double secondsBeside(double overrun, double usual, Instant now) {
+    return running.isEmpty()
+        ? 0
+        : Math.min(
+            usualSeconds(usual) + overrun, (now.toEpochMilli() - deliveredAt.toEpochMilli()) / 1e3);
   }
 
   /**

@@ -264,8 +264,11 @@ final class Matching {
     List<Requirement> soft = job.spec().options().requirements().soft();
     double usual = registry.usualSeconds();
     List<Option> options = new ArrayList<>();
-    for (KnownWorker worker : eligible(job, registry, now)) {
-      double seconds = Math.max(worker.expectedSeconds(job.spec(), usual, now), EQUAL_SECONDS);
+    List<KnownWorker> eligible = eligible(job, registry, now);
+    double overrun = eligible.stream().mapToDouble(it -> it.overrun(usual, now)).max().orElse(0);
+    for (KnownWorker worker : eligible) {
+      double least = Math.max(EQUAL_SECONDS, worker.secondsBeside(overrun, usual, now));
+      double seconds = Math.max(worker.expectedSeconds(job.spec(), usual, now), least);
       long missed =
           soft.isEmpty()
               ? 0
