@@ -83,19 +83,8 @@ final class ParentWatch implements AutoCloseable {
     Instant now = context.clock().instant();
     String self = context.self().toString();
     long millis = now.toEpochMilli();
-    for (JobId parent :
-        context
-            .trees()
-            .query(
-                "due_parents",
-                JobTables::id,
-                Columns.nanos(now),
-                self,
-                millis,
-                self,
-                millis,
-                self,
-                millis)) {
+    Object[] values = {Columns.nanos(now), self, millis, self, millis, self, millis};
+    for (JobId parent : context.trees().scan("due_parents", JobTables::id, values)) {
       if (!task.isClosed() && busy.add(parent)) {
         threads.execute(() -> takeStep(parent));
       }

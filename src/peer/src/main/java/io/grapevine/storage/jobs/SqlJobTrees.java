@@ -58,6 +58,11 @@ final class SqlJobTrees implements JobTrees {
     return StoreFailures.read(database.reads().sql(sql(name)).params(values).query(mapper)::list);
   }
 
+  /** See {@link Database#scan}. */
+  <T> List<T> scan(String name, RowMapper<T> mapper, Object... values) {
+    return StoreFailures.read(() -> database.scan(sql(name), mapper, values));
+  }
+
   @Override
   public Counts counts(JobId parent) {
     RowMapper<Counts> mapper =
