@@ -11,6 +11,8 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.Job;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
@@ -30,6 +32,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.time.Duration;
@@ -71,6 +74,7 @@ class JobCostsTest {
           null);
 
   private final TestApplications applications = new TestApplications();
+  private String url;
   private Peer requester;
   private Peer worker;
   private Counter atRequester;
@@ -102,6 +106,7 @@ class JobCostsTest {
   @BeforeAll
   void start(@TempDir Path data) throws Exception {
     var first = applications.start(settings(data, "requester"), Counted.class);
+    url = first.getEnvironment().getRequiredProperty("database.url");
     requester = first.getBean(Peer.class);
     atRequester = first.getBean(Counter.class);
     String invitation =
@@ -202,6 +207,26 @@ class JobCostsTest {
     assertThat(ofWorker.get(Cost.SIGNATURES)).isLessThan(JOBS * 3L / 4);
   }
 
+  /** The application waits for each round trip while it holds its locks. */
+  @Test
+  void jobInATransactionCostsOneRoundTripAndTwoRows() throws Exception {
+    Job model = runAlone();
+    JobId id = JobId.at(1, 2, 3);
+    var entry =
+        new JobEvent.Submitted(
+            id,
+            model.submittedAt(),
+            model.spec().withId(id).withPayload(INCREMENT.payload()),
+            requester.peerId());
+    Counter counter = new Counter();
+    try (Connection transaction = DriverManager.getConnection(url)) {
+      transaction.setAutoCommit(false);
+      var _ = requester.backend().jobs().insertWith(counter.around(transaction), entry, null);
+    }
+
+    assertThat(counter.take()).containsEntry(Cost.ALL_STATEMENTS, 1L).containsEntry(Cost.ROWS, 2L);
+  }
+
   @Test
   void mereWorkerNeitherHearsNorFetchesOutcomes() throws Exception {
     Job job = runAlone();
@@ -269,7 +294,7 @@ class JobCostsTest {
   /** Counts the costs of one peer. */
   static final class Counter implements NetworkObserver {
     private static final Pattern CHANGES_JOBS =
-        Pattern.compile("(INSERT INTO|UPDATE|DELETE FROM) (job|submission|content)");
+        Pattern.compile("(INSERT INTO|UPDATE|DELETE FROM) (\\S+\\.)?(job|submission|content)");
 
     private final Map<Cost, Long> counts = new EnumMap<>(Cost.class);
     private final AtomicBoolean hasChangedJobs = new AtomicBoolean();

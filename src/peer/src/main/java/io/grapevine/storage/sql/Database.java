@@ -391,7 +391,7 @@ public final class Database implements AutoCloseable {
     WriteBatch batch = new WriteBatch(schema.qualifying(transaction));
     try {
       write.addTo(batch);
-      batch.send();
+      batch.sendAlone();
     } finally {
       batch.close();
     }

@@ -1,5 +1,7 @@
 package io.grapevine.storage.sql;
 
+import static java.util.Objects.requireNonNull;
+
 import io.grapevine.job.data.WellFormedText;
 import java.lang.reflect.Array;
 import java.sql.Connection;
@@ -254,6 +256,34 @@ public final class WriteBatch {
       last.addTo(this);
     }
     sendDeferred();
+  }
+
+  /**
+   * Like {@link #send}, but the inserts take one round trip. For a lone write, which shares its
+   * round trips with no other.
+   */
+  void sendAlone() throws SQLException {
+    List<Batch> inserts =
+        used.stream()
+            .takeWhile(sql -> sql.startsWith("INSERT") && takesColumns(sql))
+            .map(sql -> requireNonNull(batches.get(sql)))
+            .toList();
+    if (inserts.size() > 1 && gathered.isEmpty() && deferred.isEmpty()) {
+      PreparedStatement all =
+          statement(inserts.stream().map(it -> it.sql).collect(Collectors.joining(";")));
+      int bound = 0;
+      for (Batch insert : inserts) {
+        bindColumns(all, bound, insert.rows);
+        bound += insert.rows.getFirst().length;
+      }
+      all.execute();
+      for (Batch insert : inserts) {
+        insert.check(0, all.getUpdateCount() == insert.rows.size());
+        all.getMoreResults();
+        used.remove(insert.sql);
+      }
+    }
+    send();
   }
 
   /** Closes the statements, and leaves the connection open. */
