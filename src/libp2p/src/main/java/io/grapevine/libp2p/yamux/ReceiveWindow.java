@@ -7,11 +7,22 @@ package io.grapevine.libp2p.yamux;
  * everything, and at least a window in the last two turns. So slow streams and slow readers keep
  * the small window. It halves when the stream slows down, since all that a sender has queued is in
  * front of the other streams of the connection.
+ *
+ * <p>That queue also delays the credit for the opposite direction, so a download that begins beside
+ * an upload would never seem busy enough to grow. It therefore {@linkplain #inherit inherits} the
+ * size that the stream before it has reached.
  */
 final class ReceiveWindow {
+  private static final int GRACE_TURNS = 12;
+
   private int size = YamuxConfig.WINDOW_BYTES;
   private long takenThisTurn;
   private long takenLastTurn;
+
+  /**
+   * The turns that an inherited size still has to prove itself, since its credit must travel first.
+   */
+  private int turnsOfGrace;
 
   int size() {
     return size;
@@ -31,6 +42,7 @@ final class ReceiveWindow {
   void turn() {
     takenLastTurn = takenThisTurn;
     takenThisTurn = 0;
+    turnsOfGrace = Math.max(0, turnsOfGrace - 1);
   }
 
   /** Whether a window or more was taken in this turn and the last one. */
@@ -40,7 +52,7 @@ final class ReceiveWindow {
 
   /** Whether it has grown, and less than half of it was taken in this turn and the last one. */
   boolean oversized() {
-    return growth() > 0 && takenThisTurn + takenLastTurn < size / 2;
+    return growth() > 0 && turnsOfGrace == 0 && takenThisTurn + takenLastTurn < size / 2;
   }
 
   /** Halves, and returns the bytes that went. */
@@ -54,6 +66,17 @@ final class ReceiveWindow {
     int more = size;
     size += more;
     return more;
+  }
+
+  /** Whether it has its first size, and half of that was taken in this turn and the last one. */
+  boolean mayInherit() {
+    return growth() == 0 && takenThisTurn + takenLastTurn >= size / 2;
+  }
+
+  /** Takes over the growth of a stream that has ended. */
+  void inherit(int growth) {
+    size += growth;
+    turnsOfGrace = GRACE_TURNS;
   }
 
   /**

@@ -22,6 +22,9 @@ final class StreamTable {
   /** Bytes by which the windows of open streams have grown. */
   private int windowGrowth;
 
+  /** The growth of the latest stream that ended with some, until another one inherits it. */
+  private int formerGrowth;
+
   StreamTable(boolean dialer, YamuxConfig config) {
     this(dialer, config, dialer ? FIRST_DIALER_ID : FIRST_LISTENER_ID);
   }
@@ -111,6 +114,16 @@ final class StreamTable {
       windowGrowth -= less;
       return -less;
     }
+    if (formerGrowth > 0
+        && window.mayInherit()
+        && stream.received.isEmpty()
+        && holds(stream)
+        && windowGrowth + formerGrowth <= config.maxUnreadPerSession() / 2) {
+      window.inherit(formerGrowth);
+      windowGrowth += formerGrowth;
+      formerGrowth = 0;
+      return window.growth();
+    }
     boolean room =
         window.size() <= config.maxReceiveWindow() / 2
             && windowGrowth + window.size() <= config.maxUnreadPerSession() / 2;
@@ -126,6 +139,7 @@ final class StreamTable {
       return;
     }
     windowGrowth -= stream.window.growth();
+    formerGrowth = stream.window.growth() > 0 ? stream.window.growth() : formerGrowth;
     if (!stream.outbound()) {
       inbound--;
       unacceptedInbound -= stream.acknowledged ? 0 : 1;

@@ -86,6 +86,19 @@ class ReceiveWindowTest {
     }
   }
 
+  @Test
+  void windowOfAnEndedStreamGoesToTheNextOneOnly() {
+    YamuxStream first = pair.open();
+    carry(first, 16 << 20, 0);
+    first.reset();
+    pair.exchange();
+
+    carry(pair.open(), FIRST / 2, 0);
+    assertThat(pair.accepted().window.size()).isEqualTo(LARGEST);
+    carry(pair.open(), FIRST / 2, 0);
+    assertThat(pair.accepted().window.size()).isEqualTo(FIRST);
+  }
+
   /** Sends bytes that the other end reads at once, but for the last {@code left} bytes. */
   private void carry(YamuxStream stream, int bytes, int left) {
     carry(pair, stream, bytes, left);
