@@ -35,7 +35,7 @@ from support.peers import JAR, JAVA, as_arguments, free_address
 from support.waiting import PATIENCE
 
 KB, MB = 10**3, 10**6
-JVM_OPTIONS = ("-XX:+UseSerialGC",)  # C2 stays on, since C1 has no intrinsics for ChaCha20 and SHA-256.
+JVM_OPTIONS = ("-XX:+UseSerialGC",)  # C2 stays on, since C1 has no intrinsics for the ciphers and SHA-256.
 
 
 class Scenario(NamedTuple):
@@ -94,19 +94,16 @@ def isolated_link(stack):
     return Link(namespace, http.free_port())
 
 
-def start_peers(link, stack):
-    """Starts a requester, and a worker with a task for each scenario. Returns a function that runs jobs."""
+def start_peers(link, stack, code):
+    """Starts a requester, and a worker with this Python code behind the link. Returns a client."""
     folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-    module, key = folder / "tasks.py", folder / "swarm.key"
-    tasks = [TASK.format(function=name.replace("-", "_"), scenario=one) for name, one in SCENARIOS.items()]
-    module.write_text("import os, time\nfrom grapevine import task\n" + "".join(tasks))
-    key.touch(mode=0o600)
-    key.write_text(f"/key/swarm/psk/1.0.0/\n/base16/\n{os.urandom(32).hex()}\n")
+    module = folder / "tasks.py"
+    module.write_text(code)
     port, address = http.free_port(), f"/ip4/127.0.0.1/tcp/{link.port}"
     grapevine = [JAVA, *JVM_OPTIONS, "-jar", JAR]
 
     def peer(command, settings):
-        arguments = as_arguments({"network.key-file": key, "network.mdns": False} | settings)
+        arguments = as_arguments({"network.secret-file": folder / "secret", "network.mdns": False} | settings)
         program = Program(*command, f"--server.port={port}", *arguments, GRAPEVINE_PYTHON=sys.executable)
         return stack.enter_context(program)
 
@@ -116,7 +113,13 @@ def start_peers(link, stack):
         {"roles": "worker", "network.listen": free_address(), "network.bootstrap": address},
     )
     requester.await_output("is ready as peer")
-    client = stack.enter_context(Client(f"http://127.0.0.1:{port}"))
+    return stack.enter_context(Client(f"http://127.0.0.1:{port}"))
+
+
+def start_grapevine(link, stack):
+    """Gives the worker a task for each scenario, and returns a function that runs jobs."""
+    tasks = [TASK.format(function=name.replace("-", "_"), scenario=one) for name, one in SCENARIOS.items()]
+    client = start_peers(link, stack, "import os, time\nfrom grapevine import task\n" + "".join(tasks))
     return lambda name, payloads: [job.result(PATIENCE) for job in [client.submit(name, one) for one in payloads]]
 
 
@@ -140,7 +143,7 @@ def celery_task(port):
 
 
 def start_celery(multiplier, link, stack):
-    """Like start_peers, with a broker, and a worker for each number of slots."""
+    """Like start_grapevine, with a broker, and a worker for each number of slots."""
     Celery.start_broker(link.port, stack)
     command = ["ip", "netns", "exec", link.namespace, sys.executable, __file__, "--celery-worker", link.port]
     for slots in {scenario.slots for scenario in SCENARIOS.values()}:
@@ -157,7 +160,7 @@ def start_celery(multiplier, link, stack):
 
 
 SYSTEMS = {
-    "gossip": ("Grapevine", start_peers),
+    "gossip": ("Grapevine", start_grapevine),
     "celery": (Celery.title, functools.partial(start_celery, Celery.prefetch_multiplier)),
     "celery-prefetching": (
         PrefetchingCelery.title,
