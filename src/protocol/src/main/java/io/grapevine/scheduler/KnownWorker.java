@@ -111,7 +111,6 @@ final class KnownWorker {
   private Instant heardAt = Instant.MIN;
   private @Nullable Instant bidAwaitedSince;
   private Instant workedAt = Instant.MIN;
-  private Instant deliveredAt = Instant.EPOCH;
   private boolean hasRun;
 
   /**
@@ -286,7 +285,6 @@ final class KnownWorker {
 
   /** Learns from a result how long runs and transfers take here. */
   void delivered(Attempt attempt, Usage usage, boolean isSlotKept, Instant now) {
-    deliveredAt = now;
     Stopwatch stopwatch = running.get(attempt.token);
     if (stopwatch != null) {
       if (isSlotKept) {
@@ -479,22 +477,23 @@ final class KnownWorker {
   }
 
   /**
-   * The seconds by which most of its current runs have taken longer than usual; may be negative.
+   * The seconds by which most of its current runs have taken longer than usual; 0 if they began
+   * before this time.
    */
-  double overrun(double usual, Instant now) {
-    return median(running.values(), now) - usualSeconds(usual);
+  double overrunSince(Instant since, double usual, Instant now) {
+    double seconds = median(running.values(), now);
+    return seconds * 1e3 > now.toEpochMilli() - since.toEpochMilli() + 1
+        ? 0
+        : seconds - usualSeconds(usual);
   }
 
   /**
-   * The least expected seconds while the runs of another worker have this overrun. The jobs may
-   * simply have become longer, so a busy worker shows that it is faster only by delivering.
+   * The least expected seconds while the runs of another worker have this overrun. Until some
+   * worker delivers, the jobs may simply have become longer, so it counts for all that are busy.
    * Otherwise the one with the youngest runs would look fastest, and stay so with each new job.
    */
-  double secondsBeside(double overrun, double usual, Instant now) {
-    return running.isEmpty()
-        ? 0
-        : Math.min(
-            usualSeconds(usual) + overrun, (now.toEpochMilli() - deliveredAt.toEpochMilli()) / 1e3);
+  double secondsBeside(double overrun, double usual) {
+    return running.isEmpty() ? 0 : usualSeconds(usual) + overrun;
   }
 
   /**

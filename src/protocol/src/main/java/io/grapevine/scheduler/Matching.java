@@ -264,10 +264,9 @@ final class Matching {
     List<Requirement> soft = job.spec().options().requirements().soft();
     double usual = registry.usualSeconds();
     List<Option> options = new ArrayList<>();
-    List<KnownWorker> eligible = eligible(job, registry, now);
-    double overrun = eligible.stream().mapToDouble(it -> it.overrun(usual, now)).max().orElse(0);
-    for (KnownWorker worker : eligible) {
-      double least = Math.max(EQUAL_SECONDS, worker.secondsBeside(overrun, usual, now));
+    double overrun = registry.overrun(usual, now);
+    for (KnownWorker worker : eligible(job, registry, now)) {
+      double least = Math.max(EQUAL_SECONDS, worker.secondsBeside(overrun, usual));
       double seconds = Math.max(worker.expectedSeconds(job.spec(), usual, now), least);
       long missed =
           soft.isEmpty()

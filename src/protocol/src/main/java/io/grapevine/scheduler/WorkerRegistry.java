@@ -33,6 +33,7 @@ final class WorkerRegistry {
   private final Offers offers = new Offers();
 
   private @Nullable Stopwatch latest;
+  private Instant deliveredAt = Instant.EPOCH;
 
   /** Since when a job has waited for the bid of a better worker than those with a slot. */
   private @Nullable Instant bidAwaitedSince;
@@ -146,6 +147,14 @@ final class WorkerRegistry {
             .orElse(0);
   }
 
+  /** The largest overrun among the runs that have begun since the latest success of this kind. */
+  double overrun(double usual, Instant now) {
+    return workers().stream()
+        .mapToDouble(it -> it.overrunSince(deliveredAt, usual, now))
+        .max()
+        .orElse(0);
+  }
+
   /**
    * Notes that a job waits for a bid, and returns when the first such wait since the last award
    * began.
@@ -194,6 +203,7 @@ final class WorkerRegistry {
   }
 
   private void learn(KnownWorker worker, Stopwatch stopwatch, Instant now) {
+    deliveredAt = now;
     stopwatch.succeeded(now);
     runTimes.add(stopwatch.seconds(now) / worker.speed().slowness());
     int atOnce = 1 + workers.values().stream().mapToInt(KnownWorker::running).sum();
