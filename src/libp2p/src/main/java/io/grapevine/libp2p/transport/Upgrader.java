@@ -56,24 +56,39 @@ public final class Upgrader {
       ConnectionTimes times,
       ByteBudget memory,
       Optional<Greeting> greeting) {
+    // Other implementations have no greeting, and would need a round trip to refuse AES-GCM.
+    this(identity, random, times, memory, greeting, greeting.isPresent() && isAesAccelerated());
+  }
+
+  Upgrader(
+      NoiseIdentity identity,
+      SecureRandom random,
+      ConnectionTimes times,
+      ByteBudget memory,
+      Optional<Greeting> greeting,
+      boolean offersAes) {
     this.greeting = greeting;
     this.muxers = greeting.map(one -> List.of(one.protocol(), YAMUX)).orElse(List.of(YAMUX));
     this.memory = memory;
     this.identity = identity;
     this.random = random;
     this.times = times;
-    // Other implementations have no greeting, and would need a round trip to refuse AES-GCM.
-    if (greeting.isPresent() && hasAesInstructions()) {
+    if (offersAes) {
       ciphers.put(NoiseCipher.AES_GCM.protocolId(), NoiseCipher.AES_GCM);
     }
     ciphers.put(NoiseCipher.CHACHA_POLY.protocolId(), NoiseCipher.CHACHA_POLY);
   }
 
-  /** Without them, as on a Raspberry Pi 4, AES is the slower cipher. */
-  static boolean hasAesInstructions() {
+  /**
+   * That needs both C2 and instructions which a Raspberry Pi 4 lacks. Otherwise AES is the slower
+   * cipher.
+   */
+  private static boolean isAesAccelerated() {
     try {
       var jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
-      return jvm != null && Boolean.parseBoolean(jvm.getVMOption("UseAES").getValue());
+      return jvm != null
+          && Boolean.parseBoolean(jvm.getVMOption("UseAES").getValue())
+          && jvm.getVMOption("TieredStopAtLevel").getValue().equals("4");
     } catch (IllegalArgumentException | LinkageError otherJvm) {
       return false;
     }

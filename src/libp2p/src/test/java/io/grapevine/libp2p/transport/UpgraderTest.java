@@ -89,7 +89,7 @@ class UpgraderTest {
 
   @ParameterizedTest
   @CsvSource({"true, true", "true, false", "false, true"})
-  void connectionUsesAesOnlyIfBothSidesHaveAGreeting(boolean atDialer, boolean atListener)
+  void connectionUsesAesOnlyIfBothSidesOfferIt(boolean atDialer, boolean atListener)
       throws Exception {
     var key = PreSharedKey.generate(random);
     Upgrader answering = upgrader(NoiseIdentity.create(listenerKey, random), atListener);
@@ -105,8 +105,7 @@ class UpgraderTest {
 
     assertThat(List.of(dialed.noise().sender(), accepted.get().noise().receiver()))
         .extracting("kind")
-        .containsOnly(
-            atDialer && atListener && Upgrader.hasAesInstructions() ? AES_GCM : CHACHA_POLY);
+        .containsOnly(atDialer && atListener ? AES_GCM : CHACHA_POLY);
   }
 
   @Test
@@ -364,7 +363,8 @@ class UpgraderTest {
         random,
         times,
         new ByteBudget(1 << 30, 1 << 30),
-        greets ? Optional.of(new SilentGreeting("/greeting")) : Optional.empty());
+        greets ? Optional.of(new SilentGreeting("/greeting")) : Optional.empty(),
+        greets);
   }
 
   /** Notes what a connection reports. */

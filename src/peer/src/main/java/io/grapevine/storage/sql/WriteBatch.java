@@ -259,8 +259,8 @@ public final class WriteBatch {
   }
 
   /**
-   * Like {@link #send}, but the inserts take one round trip. For a lone write, which shares its
-   * round trips with no other.
+   * Like {@link #send}, but the first inserts, such as the two rows of a job, share one round trip.
+   * For a lone write, which shares its round trips with no other.
    */
   void sendAlone() throws SQLException {
     List<Batch> inserts =
