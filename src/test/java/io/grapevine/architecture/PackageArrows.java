@@ -96,7 +96,7 @@ class PackageArrows {
 
   @ArchTest
   static final ArchRule transportSeesTheCoresOfAConnection =
-      only("libp2p.transport", with(STACK, "org.slf4j"));
+      only("libp2p.transport", with(STACK, "org.slf4j", "com.sun.management"));
 
   @ArchTest
   static final ArchRule hostSeesTheStackBelow = only("libp2p.host", with(STACK, "org.slf4j"));
