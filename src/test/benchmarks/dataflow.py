@@ -139,7 +139,7 @@ def measure(run, scenario, size):
         if scenario == "shared":
             assert result == [content.count(b"\n")] * READERS
         else:
-            assert result.read_bytes() == content.upper()
+            assert (result.read_bytes() if isinstance(result, Path) else result) == content.upper()
     return seconds
 
 
