@@ -487,9 +487,12 @@ class FilesTest {
 
     assertThat(RestTest.JSON.readTree(get("workers").body()).findValuesAsString("codeVersion"))
         .containsExactly("v2");
+    // The types share their slots, so an award may be declined, and then no code has run.
     assertThat(
             answer(get("jobs?parent=" + tree.path("id").asString()), 200, "JobPage")
-                .findValuesAsString("codeVersion"))
+                .findParents("codeVersion"))
+        .filteredOn(it -> !it.required("end").asString().matches("DECLINED|NOT_BEGUN"))
+        .map(it -> it.path("codeVersion").asString())
         .containsExactly("v2", "v2", "v2");
     assertThat(List.of(tree, retried(tree)))
         .map(it -> it.at("/children/codeVersions").toString())
