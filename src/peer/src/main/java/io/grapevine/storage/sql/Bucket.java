@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
@@ -85,15 +84,19 @@ final class Bucket implements AutoCloseable {
   private final BooleanSupplier hasFiles;
   private final PeriodicTask probes =
       PeriodicTask.every(PROBE_INTERVAL, "store-bucket", this::probe);
-  private final AtomicBoolean works = new AtomicBoolean(true);
-
-  /** A bucket that is full can still be read and emptied. */
-  private volatile boolean isReadable = true;
+  private final AtomicReference<Health> health = new AtomicReference<>(Health.UP);
 
   private final Semaphore reads = new Semaphore(READS_AT_ONCE, true);
 
   /** What was read ahead. Readers are never closed, so soft references free what one has left. */
   private final Map<Window, List<SqlBlobs.Part>> windows = new ConcurrentReferenceHashMap<>();
+
+  private enum Health {
+    UP,
+    /** A bucket that is full can still be read and emptied. */
+    REFUSES_WRITES,
+    DOWN
+  }
 
   private record Window(Digest copy, int first) {}
 
@@ -158,7 +161,7 @@ final class Bucket implements AutoCloseable {
       if (!hasWorked || !isOutage) {
         throw unusable(failed);
       }
-      var _ = down(failed);
+      var _ = outage(Health.DOWN, failed);
     }
     probes.start();
   }
@@ -203,9 +206,9 @@ final class Bucket implements AutoCloseable {
   private void probe() {
     if (!works()) {
       try {
-        isReadable = exists(MARKER);
+        health.set(exists(MARKER) ? Health.REFUSES_WRITES : Health.DOWN);
         check();
-        works.set(true);
+        health.set(Health.UP);
         LOG.info("The bucket {} works again", url);
       } catch (SdkException | DataAccessException stillDown) {
         LOG.debug("The bucket {} is still down", url, stillDown);
@@ -214,11 +217,11 @@ final class Bucket implements AutoCloseable {
   }
 
   boolean works() {
-    return works.get();
+    return health.get() == Health.UP;
   }
 
   boolean isReadable() {
-    return works() || isReadable;
+    return health.get() != Health.DOWN;
   }
 
   /**
@@ -250,7 +253,8 @@ final class Bucket implements AutoCloseable {
                   .overrideConfiguration(call -> call.apiCallTimeout(WRITE_LIMIT)),
           RequestBody.fromContentProvider(object::stream, length, "application/octet-stream"));
     } catch (SdkException | UncheckedIOException failed) {
-      throw Objects.requireNonNullElseGet(unreadable.get(), () -> down(failed));
+      throw Objects.requireNonNullElseGet(
+          unreadable.get(), () -> outage(Health.REFUSES_WRITES, failed));
     }
   }
 
@@ -282,8 +286,7 @@ final class Bucket implements AutoCloseable {
         requireReadable();
         parts = fetch(window, size);
       } catch (SdkException failed) {
-        isReadable = false;
-        throw down(failed);
+        throw outage(Health.DOWN, failed);
       } finally {
         reads.release();
       }
@@ -293,9 +296,7 @@ final class Bucket implements AutoCloseable {
     if (index >= parts.size() - 1) {
       windows.remove(window);
     }
-    return index < parts.size()
-        ? parts.get(index)
-        : new SqlBlobs.Part(copy, -1, Blob.EMPTY.bytes());
+    return index < parts.size() ? parts.get(index) : new SqlBlobs.Part(-1, Blob.EMPTY.bytes());
   }
 
   private List<SqlBlobs.Part> fetch(Window window, long size) {
@@ -317,7 +318,7 @@ final class Bucket implements AutoCloseable {
               long checksum = Integer.toUnsignedLong(in.readInt());
               byte[] part = new byte[(int) Math.min(SqlBlobs.PART_SIZE, left - Integer.BYTES)];
               in.readFully(part);
-              parts.add(new SqlBlobs.Part(window.copy(), checksum, Bytes.wrap(part)));
+              parts.add(new SqlBlobs.Part(checksum, Bytes.wrap(part)));
             }
             return parts;
           });
@@ -342,8 +343,7 @@ final class Bucket implements AutoCloseable {
     } catch (SdkException failed) {
       LOG.warn("A file stays in the bucket {} for now: {}", url, failed.getMessage());
       if (!(failed instanceof S3Exception)) {
-        isReadable = false;
-        var _ = down(failed);
+        var _ = outage(Health.DOWN, failed);
       }
       return false;
     }
@@ -366,8 +366,9 @@ final class Bucket implements AutoCloseable {
   }
 
   /** Notes a failure, unless the caller was only interrupted. */
-  private IOException down(Exception failure) {
-    if (!Thread.currentThread().isInterrupted() && works.getAndSet(false)) {
+  private IOException outage(Health left, Exception failure) {
+    if (!Thread.currentThread().isInterrupted()
+        && health.getAndUpdate(old -> old == Health.DOWN ? old : left) == Health.UP) {
       LOG.warn("Jobs with files wait, because the bucket {} fails: {}", url, failure.getMessage());
     }
     IOException outage = unavailable("a call has failed");

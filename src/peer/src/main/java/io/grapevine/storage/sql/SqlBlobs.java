@@ -13,6 +13,7 @@ import io.grapevine.job.data.Digest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -66,9 +67,6 @@ final class SqlBlobs implements BlobStore {
    */
   private static final int WRITES_AT_ONCE = 4;
 
-  /** Stands for the bytes of a part that has no row. */
-  private static final Bytes IN_BUCKET = Bytes.absent(0);
-
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
 
   private final Database database;
@@ -81,7 +79,10 @@ final class SqlBlobs implements BlobStore {
   private final Statements sql;
   private final Semaphore writes = new Semaphore(WRITES_AT_ONCE, true);
 
-  record Part(Digest copy, long checksum, Bytes bytes) {}
+  record Part(long checksum, Bytes bytes) {}
+
+  /** The copy that has a part, and the part itself unless it is in the bucket. */
+  private record Found(Digest copy, @Nullable Part inRow) {}
 
   private record Copy(Digest id, long size, boolean isInBucket) {}
 
@@ -296,49 +297,45 @@ final class SqlBlobs implements BlobStore {
   }
 
   private byte[] checkedPart(Digest digest, long size, int place) throws IOException {
-    Part part =
+    Found found =
         database
             .reads()
             .sql(sql.get("read_part"))
             .params(digest.toBytes(), size, place)
-            .query(
-                (row, _) ->
-                    new Part(
-                        Columns.digest(row, "id"),
-                        row.getLong("checksum"),
-                        row.getInt("in_bucket") == 1
-                            ? IN_BUCKET
-                            : Bytes.wrap(requireNonNullElse(row.getBytes("part"), new byte[0]))))
+            .query((row, _) -> new Found(Columns.digest(row, "id"), partIn(row)))
             .optional()
             .orElse(null);
-    if (part == null && isEarlier(digest, size)) {
+    if (found == null && isEarlier(digest, size)) {
       return part(new Blob(requireNonNull(earlier).open(digest, size), digest), place);
-    } else if (part == null) {
+    } else if (found == null) {
       throw new DamagedDataException("the file " + digest + " is missing");
     }
-    boolean isInBucket = part.bytes().equals(IN_BUCKET);
-    if (isInBucket) {
+    Part part = found.inRow();
+    if (part == null) {
       if (bucket == null) {
         throw new IOException(
             "the file is in a bucket, and grapevine.storage.bucket is not set here");
       }
-      part = bucket.read(part.copy(), size, place);
+      part = bucket.read(found.copy(), size, place);
     }
-    byte[] copy = part.copy().toBytes();
     if (part.checksum() != checksum(digest, place, part.bytes().array())) {
       LOG.error(
           "The file {} is damaged in the store {}. Check its disk or bucket.",
           digest,
           database.name());
       // This does not wait, since the writer itself reads large lists of files.
-      var _ =
-          database
-              .writer()
-              .submit(
-                  batch -> batch.add(sql.get(isInBucket ? "distrust_copy" : "drop_copy"), copy, 1));
+      String drop = sql.get(found.inRow() == null ? "distrust_copy" : "drop_copy");
+      var _ = database.writer().submit(batch -> batch.add(drop, found.copy().toBytes(), 1));
       throw new DamagedDataException("the file " + digest + " is damaged");
     }
     return part.bytes().array();
+  }
+
+  private static @Nullable Part partIn(ResultSet row) throws SQLException {
+    byte[] bytes = requireNonNullElse(row.getBytes("part"), new byte[0]);
+    return row.getInt("in_bucket") == 1
+        ? null
+        : new Part(row.getLong("checksum"), Bytes.wrap(bytes));
   }
 
   @Override
