@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -214,6 +215,18 @@ public final class Bytes {
     @Override
     public int read(byte[] target, int offset, int length) throws IOException {
       return length == 0 ? 0 : current().read(target, offset, length);
+    }
+
+    /** Writes whole chunks, where the inherited method would make a system call for each 16 KiB. */
+    @Override
+    public long transferTo(OutputStream out) throws IOException {
+      long count = piece.transferTo(out) + size - next;
+      while (next < size) {
+        byte[] bytes = pieceAt(next);
+        next += bytes.length;
+        out.write(bytes);
+      }
+      return count;
     }
 
     private InputStream current() throws IOException {
