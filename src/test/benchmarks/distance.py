@@ -68,12 +68,7 @@ SCENARIOS = {
 }
 
 # These run by default. RabbitMQ refuses a message as large as that of one-file.
-TITLES = {
-    "short": "Jobs of 0.1 s\n80 ms away",
-    "photos": "Payloads of 2 MB\n50 Mbit/s down",
-    "vectors": "Results of 200 KB\n10 Mbit/s up",
-    "videos": "30 MB in, 6 MB out\n100 down, 20 up",
-}
+USUAL = ["short", "photos", "vectors", "videos"]
 
 TASK = """
 @task(concurrency={scenario.slots})
@@ -183,38 +178,23 @@ def measure(name, link, run):
     return seconds
 
 
-def plot(results, file):
-    figure, axes = figures.subplots(1, len(results), (9, 2.3), sharey=True)
-    for axis, (name, systems) in zip(axes, results.items(), strict=True):
-        seconds = systems | {"Least possible": SCENARIOS[name].least_seconds()}
-        bars = axis.barh(list(seconds), list(seconds.values()), 0.7, color=figures.colours(seconds))
-        bars[-1].set_alpha(0.3)
-        axis.bar_label(bars, fmt="%.1f", padding=3)
-        axis.set_xlim(0, 1.3 * max(seconds.values()))
-        axis.set_title(TITLES.get(name, name), loc="left", fontsize=11)
-    figure.suptitle("Seconds to finish the same jobs on one worker behind a slow link (less is better)")
-    figures.save(figure, file)
-
-
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--only", nargs="+", choices=SCENARIOS, default=list(TITLES), help="the scenarios")
+    parser.add_argument("--only", nargs="+", choices=SCENARIOS, default=USUAL, help="the scenarios")
     parser.add_argument("--systems", nargs="+", choices=SYSTEMS, default=list(SYSTEMS))
     parser.add_argument("--json", type=Path, default="target/distance.json", help="default: %(default)s")
-    parser.add_argument("--plot", default="target/distance.svg", help="default: %(default)s")
     options = parser.parse_args()
     results = {name: {} for name in options.only}
-    figures.print_header("Scenario", "System", "Time, s", "Ratio to the least time", "Down, MB", "Up, MB")
+    figures.print_header("Scenario", "System", "Time, s", "First run, s", "Least, s", "Down, MB", "Up, MB")
     for title, start in map(SYSTEMS.get, options.systems):
         with contextlib.ExitStack() as stack:
             link = isolated_link(stack)
             run = start(link, stack)
             for name in options.only:
-                seconds = results[name][title] = measure(name, link, run)
+                runs = results[name][title] = [measure(name, link, run) for _ in range(figures.RUNS)]
                 options.json.write_text(json.dumps(results, indent=2))
-                row = seconds, seconds / SCENARIOS[name].least_seconds(), link.down.bytes / MB, link.up.bytes / MB
-                figures.print_row(name, title, *(f"{value:.2f}" for value in row))
-    plot(results, options.plot)
+                row = runs[0], SCENARIOS[name].least_seconds(), link.down.bytes / MB, link.up.bytes / MB
+                figures.print_row(name, title, figures.median_and_range(runs), *map(figures.number, row))
 
 
 if __name__ == "__main__":

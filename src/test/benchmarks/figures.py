@@ -7,7 +7,7 @@ PURPLE, GREY = "#8250df", "#8c959f"
 
 
 def number(value):
-    return f"{value:.1f}" if value < 10 else f"{value:.0f}"
+    return f"{value:.1f}" if value < 100 else f"{value:.0f}"
 
 
 def median_and_range(runs):

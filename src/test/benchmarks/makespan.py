@@ -10,7 +10,7 @@ worker. Each system has three workers with four slots each, and gets all jobs at
     freezes   it gets SIGSTOP instead, so its connections stay open
 
 Each scenario starts new processes, so that Grapevine does not know its workers in the first round. A faulty worker
-returns after that round, and fails again in the second. Since the jobs only sleep, the systems run side by side.
+returns after each round, and fails again in the next. Since the jobs only sleep, the systems run side by side.
 Celery needs rabbitmq-server.
 """
 
@@ -284,7 +284,7 @@ SYSTEMS = {"gossip": Gossip, "celery": Celery, "celery-prefetching": Prefetching
 
 
 def measure(scenario, names, jobs):
-    """Returns the seconds of both rounds for each system."""
+    """Returns the seconds of all rounds for each system."""
 
     def one_round(system):
         if scenario.fault:
@@ -297,7 +297,7 @@ def measure(scenario, names, jobs):
     with contextlib.ExitStack() as stack:
         systems = [SYSTEMS[name](scenario.speeds, stack) for name in names]
         rounds = []
-        for _ in range(2):
+        for _ in range(figures.RUNS):
             for system in systems:
                 system.workers[-1].recover()
             for system in systems:
@@ -307,42 +307,20 @@ def measure(scenario, names, jobs):
         return {system.title: seconds for system, *seconds in zip(systems, *rounds, strict=True)}
 
 
-def plot(results, file):
-    scenarios = results["seconds"]
-    figure, axes = figures.subplots(1, len(scenarios), (9, 3.3), sharey=True)
-    longest = max(max(rounds) for systems in scenarios.values() for rounds in systems.values())
-    for axis, (name, systems) in zip(axes, scenarios.items(), strict=True):
-        for index, (label, offset, alpha) in enumerate([("first round", -0.2, 0.45), ("second round", 0.2, 1)]):
-            rows = [row + offset for row in range(len(systems))]
-            seconds = [rounds[index] for rounds in systems.values()]
-            bars = axis.barh(rows, seconds, 0.36, color=figures.colours(systems), alpha=alpha, label=label)
-            axis.bar_label(bars, fmt="%.1f", padding=3)
-        axis.set_yticks(range(len(systems)), list(systems))
-        axis.set_xlim(0, 1.25 * longest)
-        axis.set_title(SCENARIOS[name].title, loc="left", fontsize=11)
-    figure.suptitle(f"Seconds to finish {results['jobs']} jobs on three simulated machines (less is better)")
-    figure.legend(*axes[0].get_legend_handles_labels(), loc="outside lower center", ncols=2, frameon=False)
-    figures.save(figure, file)
-
-
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--only", nargs="+", choices=SCENARIOS, default=list(SCENARIOS), help="the scenarios")
     parser.add_argument("--systems", nargs="+", choices=SYSTEMS, default=list(SYSTEMS))
     parser.add_argument("--jobs", type=int, default=120, help="in each round (default: %(default)s)")
     parser.add_argument("--json", type=Path, default="target/makespan.json", help="default: %(default)s")
-    parser.add_argument("--plot", default="target/makespan.svg", help="default: %(default)s")
-    parser.add_argument("--redraw", action="store_true", help="only draw the figures of the JSON file")
     options = parser.parse_args()
-    if not options.redraw:
-        seconds = {}
-        figures.print_header("Scenario", "System", "First round, s", "Second round, s")
-        for name in options.only:
-            seconds[name] = measure(SCENARIOS[name], options.systems, options.jobs)
-            options.json.write_text(json.dumps({"jobs": options.jobs, "seconds": seconds}, indent=2))
-            for system, rounds in seconds[name].items():
-                figures.print_row(SCENARIOS[name].title, system, *rounds)
-    plot(json.loads(options.json.read_text()), options.plot)
+    results = {}
+    figures.print_header("Scenario", "System", "Time, s", "First round, s")
+    for name in options.only:
+        results[name] = measure(SCENARIOS[name], options.systems, options.jobs)
+        options.json.write_text(json.dumps(results, indent=2))
+        for system, rounds in results[name].items():
+            figures.print_row(SCENARIOS[name].title, system, figures.median_and_range(rounds), rounds[0])
 
 
 if __name__ == "__main__":
