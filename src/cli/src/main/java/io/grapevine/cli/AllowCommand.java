@@ -3,7 +3,6 @@ package io.grapevine.cli;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Option;
@@ -11,10 +10,7 @@ import picocli.CommandLine.Parameters;
 
 /** Replaces the types of a worker or a pool. */
 @Command(name = "allow", description = "Set the work types that a machine or a pool may do.")
-final class AllowCommand implements Callable<Integer> {
-  private final Terminal terminal;
-  private final PeerClient peer;
-
+final class AllowCommand extends PeerCommand {
   @Parameters(
       index = "0",
       paramLabel = "MACHINE",
@@ -33,8 +29,7 @@ final class AllowCommand implements Callable<Integer> {
   boolean children;
 
   AllowCommand(Terminal terminal, PeerClient peer) {
-    this.terminal = terminal;
-    this.peer = peer;
+    super(terminal, peer);
   }
 
   @Override

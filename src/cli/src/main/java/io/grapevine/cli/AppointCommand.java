@@ -1,23 +1,18 @@
 package io.grapevine.cli;
 
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Parameters;
 
 /** Appoints an administrator, which only the founder of the network may do. */
 @Command(name = "appoint", description = "Make a machine an administrator.")
-final class AppointCommand implements Callable<Integer> {
-  private final Terminal terminal;
-  private final PeerClient peer;
-
+final class AppointCommand extends PeerCommand {
   @Parameters(paramLabel = "MACHINE", description = "The name or peer id of a member.")
   String machine = "";
 
   AppointCommand(Terminal terminal, PeerClient peer) {
-    this.terminal = terminal;
-    this.peer = peer;
+    super(terminal, peer);
   }
 
   @Override

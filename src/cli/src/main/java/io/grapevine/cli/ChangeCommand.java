@@ -6,7 +6,6 @@ import io.grapevine.job.JobId;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
@@ -18,9 +17,7 @@ import tools.jackson.databind.JsonNode;
  * The commands that change jobs, by their ids or by a filter. They continue after a job that is
  * refused, and then exit with 1.
  */
-abstract class ChangeCommand implements Callable<Integer> {
-  private final Terminal terminal;
-  private final PeerClient peer;
+abstract class ChangeCommand extends PeerCommand {
   private final String action;
   private boolean hasFailed;
   private boolean hasChanged;
@@ -31,8 +28,7 @@ abstract class ChangeCommand implements Callable<Integer> {
   List<JobId> ids = new ArrayList<>();
 
   ChangeCommand(Terminal terminal, PeerClient peer, String action) {
-    this.terminal = terminal;
-    this.peer = peer;
+    super(terminal, peer);
     this.action = action;
   }
 

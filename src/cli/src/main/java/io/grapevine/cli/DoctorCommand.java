@@ -1,7 +1,6 @@
 package io.grapevine.cli;
 
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Option;
@@ -9,16 +8,12 @@ import tools.jackson.databind.JsonNode;
 
 /** Prints the findings of the peer's checks, and fails if one is an error or a warning. */
 @Command(name = "doctor", description = "Find out what is wrong with the peer, and what to do.")
-final class DoctorCommand implements Callable<Integer> {
-  private final Terminal terminal;
-  private final PeerClient peer;
-
+final class DoctorCommand extends PeerCommand {
   @Option(names = "--json", description = "Print a JSON array.")
   boolean json;
 
   DoctorCommand(Terminal terminal, PeerClient peer) {
-    this.terminal = terminal;
-    this.peer = peer;
+    super(terminal, peer);
   }
 
   @Override

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -17,16 +16,12 @@ import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
 /** The commands that read one job, or its latest retry. */
-abstract class InspectCommand implements Callable<Integer> {
-  final Terminal terminal;
-  final PeerClient peer;
-
+abstract class InspectCommand extends PeerCommand {
   @Parameters(paramLabel = "ID", description = "The id of a job.")
   @Nullable JobId id;
 
   InspectCommand(Terminal terminal, PeerClient peer) {
-    this.terminal = terminal;
-    this.peer = peer;
+    super(terminal, peer);
   }
 
   JobId latest() throws IOException {

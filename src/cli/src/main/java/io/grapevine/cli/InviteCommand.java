@@ -6,7 +6,6 @@ import io.grapevine.membership.Invitation;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -16,10 +15,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Prints only the invitation to stdout, so that scripts can capture it. */
 @Command(name = "invite", description = "Print an invitation for another machine.")
-final class InviteCommand implements Callable<Integer> {
-  private final Terminal terminal;
-  private final PeerClient peer;
-
+final class InviteCommand extends PeerCommand {
   @Parameters(paramLabel = "TYPE", description = "The work types that the machine may do.")
   List<String> types = new ArrayList<>();
 
@@ -38,8 +34,7 @@ final class InviteCommand implements Callable<Integer> {
   boolean children;
 
   InviteCommand(Terminal terminal, PeerClient peer) {
-    this.terminal = terminal;
-    this.peer = peer;
+    super(terminal, peer);
   }
 
   @Override

@@ -2,23 +2,19 @@ package io.grapevine.cli;
 
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Option;
 import tools.jackson.databind.JsonNode;
 
 /** A command that prints a list of the REST API, as a table or as JSON. */
-abstract class ListCommand implements Callable<Integer> {
-  final Terminal terminal;
-  final PeerClient peer;
+abstract class ListCommand extends PeerCommand {
   private final List<String> header;
 
   @Option(names = "--json", description = "Print a JSON array.")
   boolean json;
 
   ListCommand(Terminal terminal, PeerClient peer, String... header) {
-    this.terminal = terminal;
-    this.peer = peer;
+    super(terminal, peer);
     this.header = List.of(header);
   }
 

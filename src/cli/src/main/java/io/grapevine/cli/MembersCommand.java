@@ -1,23 +1,18 @@
 package io.grapevine.cli;
 
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Option;
 
 /** Lists the members, also those that are off. */
 @Command(name = "members", description = "List the machines of the network.")
-final class MembersCommand implements Callable<Integer> {
-  private final Terminal terminal;
-  private final PeerClient peer;
-
+final class MembersCommand extends PeerCommand {
   @Option(names = "--json", description = "Print a JSON array.")
   boolean json;
 
   MembersCommand(Terminal terminal, PeerClient peer) {
-    this.terminal = terminal;
-    this.peer = peer;
+    super(terminal, peer);
   }
 
   @Override

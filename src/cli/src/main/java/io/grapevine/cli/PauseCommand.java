@@ -3,7 +3,6 @@ package io.grapevine.cli;
 import io.grapevine.coordination.MachinePause;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -15,10 +14,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Gives a worker's machine back to its owner for a while. */
 @Command(name = "pause", description = "Stop taking jobs on this machine for a while.")
-final class PauseCommand implements Callable<Integer> {
-  private final Terminal terminal;
-  private final PeerClient peer;
-
+final class PauseCommand extends PeerCommand {
   @ArgGroup(multiplicity = "1")
   Choice choice = new Choice();
 
@@ -35,8 +31,7 @@ final class PauseCommand implements Callable<Integer> {
   }
 
   PauseCommand(Terminal terminal, PeerClient peer) {
-    this.terminal = terminal;
-    this.peer = peer;
+    super(terminal, peer);
   }
 
   @Override

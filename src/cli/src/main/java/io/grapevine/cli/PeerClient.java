@@ -22,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -129,11 +130,9 @@ final class PeerClient {
    * label=team=search.
    */
   static String query(List<String> options) {
-    return String.join(
-        "&",
-        options.stream()
-            .map(it -> URLEncoder.encode(it, StandardCharsets.UTF_8).replaceFirst("%3D", "="))
-            .toList());
+    return options.stream()
+        .map(it -> URLEncoder.encode(it, StandardCharsets.UTF_8).replaceFirst("%3D", "="))
+        .collect(Collectors.joining("&"));
   }
 
   static String parameter(String name, Object value) {

@@ -1,23 +1,18 @@
 package io.grapevine.cli;
 
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Parameters;
 
 /** Removes a member, and lists the machines that it invited, since a thief may have added them. */
 @Command(name = "remove", description = "Remove a machine or a pool from the network.")
-final class RemoveCommand implements Callable<Integer> {
-  private final Terminal terminal;
-  private final PeerClient peer;
-
+final class RemoveCommand extends PeerCommand {
   @Parameters(paramLabel = "MACHINE", description = "The name or peer id of a member.")
   String machine = "";
 
   RemoveCommand(Terminal terminal, PeerClient peer) {
-    this.terminal = terminal;
-    this.peer = peer;
+    super(terminal, peer);
   }
 
   @Override

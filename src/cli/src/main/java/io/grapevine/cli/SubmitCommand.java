@@ -12,7 +12,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -25,12 +24,9 @@ import tools.jackson.databind.JsonNode;
 
 /** Submits one job, and may follow it to its end. */
 @Command(name = "submit", description = "Submit a job, and print its id.")
-final class SubmitCommand implements Callable<Integer> {
+final class SubmitCommand extends PeerCommand {
   private static final Duration LAST_LINES_WAIT = Duration.ofSeconds(5);
   private static final Pattern FIELD_NAME = Pattern.compile("(?U)^\\w[\\w.\\[\\]-]*=");
-
-  private final Terminal terminal;
-  private final PeerClient peer;
 
   @Parameters(index = "0", paramLabel = "TYPE", description = "The work type.")
   @Nullable WorkType type;
@@ -57,8 +53,7 @@ final class SubmitCommand implements Callable<Integer> {
   List<String> options = new ArrayList<>();
 
   SubmitCommand(Terminal terminal, PeerClient peer) {
-    this.terminal = terminal;
-    this.peer = peer;
+    super(terminal, peer);
     this.output = new ResultOutput(terminal, peer);
   }
 

@@ -3,9 +3,7 @@ package io.grapevine.coordination;
 import io.grapevine.job.Content;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Requirements;
-import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 
 /** The work types whose descriptions and schemas this peer has. */
 public interface WorkCatalog {
@@ -30,11 +28,6 @@ public interface WorkCatalog {
   /** Masks the secrets in a payload or a batch. Returns the same object if it has none. */
   default Content withoutSecrets(WorkType type, Content payload) {
     return payload;
-  }
-
-  /** The default attempt timeout of a type; empty if it has none of its own. */
-  default Optional<Duration> attemptTimeout(WorkType type) {
-    return Optional.empty();
   }
 
   /** The group of a batch's item, of which only a few run at once; empty if it has none. */

@@ -1,8 +1,6 @@
 package io.grapevine.work;
 
 import io.grapevine.job.WorkType;
-import java.time.Duration;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,11 +48,6 @@ public interface WorkHandler {
   /** A valid payload as JSON text; null if there is no example. */
   default @Nullable String example() {
     return null;
-  }
-
-  /** The time for an attempt whose client names none; empty for the default of the peer. */
-  default Optional<Duration> attemptTimeout() {
-    return Optional.empty();
   }
 
   /** Number of runs at once on one worker, or {@link #FOUND_BY_WORKER}. */

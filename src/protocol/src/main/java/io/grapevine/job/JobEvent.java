@@ -91,7 +91,7 @@ public sealed interface JobEvent {
    * @param slot the offer and the bid that won the slot
    * @param bids the workers that were considered, this one first; at most {@value Job#MAX_BIDS}
    * @param held whether the job is short, and may wait at the worker for that slot
-   * @param reason why this worker was chosen; absent if an older version stored the event
+   * @param reason why this worker was chosen; absent if the stored event has none
    */
   record Awarded(
       JobId job,

@@ -75,13 +75,8 @@ public record Outcome(
 
   /** The outcome of a job that failed because of a bug in Grapevine or damaged stored data. */
   public static Outcome faulted(Job job, boolean isDamaged) {
-    return new Outcome(
-        job.id(),
-        job.spec().type(),
-        JobStatus.FAILED,
-        job.requester(),
-        job.worker(),
-        job.attempts().size(),
+    return failed(
+        job,
         new Failure(
             FailureCode.INTERNAL,
             isDamaged
@@ -89,7 +84,19 @@ public record Outcome(
                     + " that disk, and submit the job again."
                 : "The job failed because of a defect of Grapevine. The log of this peer has the"
                     + " cause, with the job's id.",
-            job.spec().options().delivery() == Delivery.AT_LEAST_ONCE),
+            job.spec().options().delivery() == Delivery.AT_LEAST_ONCE));
+  }
+
+  /** The outcome of a job that has failed without a receipt. */
+  public static Outcome failed(Job job, Failure failure) {
+    return new Outcome(
+        job.id(),
+        job.spec().type(),
+        JobStatus.FAILED,
+        job.requester(),
+        job.worker(),
+        job.attempts().size(),
+        failure,
         null);
   }
 }

@@ -1,7 +1,5 @@
 package io.grapevine.rest;
 
-import io.grapevine.rest.problem.ProblemException;
-import io.grapevine.rest.problem.ValidationError;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.util.Set;
@@ -39,13 +37,12 @@ final class UnknownParameters implements HandlerInterceptor, WebMvcConfigurer {
   private static void check(Set<String> names, Set<String> known) {
     for (String name : names) {
       if (!known.contains(name)) {
-        throw ProblemException.invalidRequest(
-            ValidationError.inParameter(
-                name,
-                "is not a parameter of this call"
-                    + (known.isEmpty()
-                        ? ", which has none"
-                        : "; those are " + String.join(", ", known))));
+        throw Parameters.wrong(
+            name,
+            "is not a parameter of this call"
+                + (known.isEmpty()
+                    ? ", which has none"
+                    : "; those are " + String.join(", ", known)));
       }
     }
   }

@@ -15,30 +15,14 @@ import org.springframework.context.event.EventListener;
 import org.springframework.core.env.Environment;
 
 /** Logs the peer's address and an example call once startup is complete. */
-final class ReadyMessage {
+record ReadyMessage(
+    Environment environment,
+    PeerProperties properties,
+    PeerNames names,
+    Peer peer,
+    Access access,
+    Tokens tokens) {
   private static final Logger LOG = LoggerFactory.getLogger(ReadyMessage.class);
-
-  private final Environment environment;
-  private final PeerProperties properties;
-  private final PeerNames names;
-  private final Peer peer;
-  private final Access access;
-  private final Tokens tokens;
-
-  ReadyMessage(
-      Environment environment,
-      PeerProperties properties,
-      PeerNames names,
-      Peer peer,
-      Access access,
-      Tokens tokens) {
-    this.environment = environment;
-    this.properties = properties;
-    this.names = names;
-    this.peer = peer;
-    this.access = access;
-    this.tokens = tokens;
-  }
 
   @EventListener(ApplicationReadyEvent.class)
   void ready() {

@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
@@ -91,29 +90,22 @@ public final class SettingsFiles implements EnvironmentPostProcessor, Ordered {
   }
 
   /** The files from which the settings were read. */
-  public static List<Path> of(ConfigurableEnvironment environment) {
+  private static List<Path> of(ConfigurableEnvironment environment) throws IOException {
     List<Path> files = new ArrayList<>();
     for (PropertySource<?> source : environment.getPropertySources()) {
       if (source instanceof OriginTrackedMapPropertySource file) {
         for (String name : file.getPropertyNames()) {
           if (file.getOrigin(name) instanceof TextResourceOrigin text
               && text.getResource() instanceof OriginTrackedResource tracked) {
-            fileOf(tracked.getResource()).ifPresent(files::add);
+            Resource resource = tracked.getResource();
+            if (resource instanceof FileSystemResource || resource instanceof FileUrlResource) {
+              files.add(resource.getFile().toPath());
+            }
             break;
           }
         }
       }
     }
     return files;
-  }
-
-  private static Optional<Path> fileOf(Resource resource) {
-    try {
-      return resource instanceof FileSystemResource || resource instanceof FileUrlResource
-          ? Optional.of(resource.getFile().toPath())
-          : Optional.empty();
-    } catch (IOException unusable) {
-      throw new StartupException(String.valueOf(unusable.getMessage()), unusable);
-    }
   }
 }

@@ -130,7 +130,7 @@ public interface JobClient {
    * Deletes a finished job with its payload, result and log. Its idempotency key keeps its effect.
    *
    * @return false if there is no such job
-   * @throws IllegalStateException if the job is unfinished or a batch, or if a successor still
+   * @throws IllegalStateException if the job is unfinished or a child, or if a successor still
    *     needs its result
    */
   boolean delete(JobId id);

@@ -98,21 +98,17 @@ public final class JobLog implements CoordinationListener {
   }
 
   @Override
-  public void jobEnqueued(JobEvent.Submitted entry) {
-    logSubmission(entry);
-  }
-
-  private void submitted(JobEvent.Submitted event) {
-    jobs.put(event.job(), new LoggedJob(event.at(), JobKind.of(event)));
-    logSubmission(event);
-  }
-
-  private void logSubmission(JobEvent.Submitted event) {
+  public void jobEnqueued(JobEvent.Submitted event) {
     JobKind kind = JobKind.of(event);
     LOG.atLevel(kind == JobKind.BATCH ? routine : Level.DEBUG)
         .addKeyValue("job", event.job())
         .addKeyValue("type", event.spec().type())
         .log("{} {} of type {} was submitted", kind.word(), event.job(), event.spec().type());
+  }
+
+  private void submitted(JobEvent.Submitted event) {
+    jobs.put(event.job(), new LoggedJob(event.at(), JobKind.of(event)));
+    jobEnqueued(event);
   }
 
   private void concluded(JobEvent.Concluded event) {

@@ -317,15 +317,14 @@ final class PeerFactory {
 
   /** Starts the libp2p stack. Further workers in the same process always use Grapevine's own. */
   private PeerNetwork listen(KeyPair identity, Location location, PeerObservers observers) {
-    String agent = Version.AGENT;
     try {
       if (location.isFirst() && network.stack() == NetworkProperties.Stack.JVM_LIBP2P) {
         var addresses =
             new StackProvider.Addresses(
                 location.listen(), location.announce(), location.discovery().bootstrap());
-        return JvmLibp2pSupport.provider().start(identity, addresses, agent);
+        return JvmLibp2pSupport.provider().start(identity, addresses, Version.AGENT);
       }
-      return startOwnStack(identity, location, agent, observers);
+      return startOwnStack(identity, location, observers);
     } catch (MalformedException wrong) {
       throw new StartupException(
           "grapevine.network.listen has an address at which a peer cannot listen: "
@@ -339,14 +338,13 @@ final class PeerFactory {
     }
   }
 
-  private PeerNetwork startOwnStack(
-      KeyPair identity, Location location, String agent, PeerObservers observers)
+  private PeerNetwork startOwnStack(KeyPair identity, Location location, PeerObservers observers)
       throws IOException {
     Host host =
         Host.builder()
             .keyPair(identity)
             .listenAddresses(location.listen())
-            .agentVersion(agent)
+            .agentVersion(Version.AGENT)
             .access(access)
             .network(membership)
             // Without a key any stranger could use the relay.

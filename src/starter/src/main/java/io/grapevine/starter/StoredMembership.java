@@ -17,6 +17,7 @@ import java.util.HexFormat;
 final class StoredMembership implements MembershipStore {
   private static final String FOUNDER = "founder key";
   private static final String STATE = "network";
+  private static final HexFormat HEX = HexFormat.of();
 
   private final StoreNetwork facts;
   private final String fact;
@@ -31,15 +32,12 @@ final class StoredMembership implements MembershipStore {
   static void create(StoreNetwork facts) throws IOException {
     String founder =
         facts.putIfAbsent(
-            FOUNDER,
-            HexFormat.of().formatHex(KeyPair.generate(new SecureRandom()).encodedPrivateKey()));
+            FOUNDER, HEX.formatHex(KeyPair.generate(new SecureRandom()).encodedPrivateKey()));
     var _ =
         facts.putIfAbsent(
             STATE,
-            HexFormat.of()
-                .formatHex(
-                    Membership.foundForDelegates(
-                        KeyPair.decodePrivateKey(HexFormat.of().parseHex(founder)))));
+            HEX.formatHex(
+                Membership.foundForDelegates(KeyPair.decodePrivateKey(HEX.parseHex(founder)))));
   }
 
   static boolean exists(StoreNetwork facts) {
@@ -48,8 +46,7 @@ final class StoredMembership implements MembershipStore {
 
   static Membership ofApplication(Persistence persistence) throws IOException {
     KeyPair founder =
-        KeyPair.decodePrivateKey(
-            HexFormat.of().parseHex(persistence.network().get(FOUNDER).orElseThrow()));
+        KeyPair.decodePrivateKey(HEX.parseHex(persistence.network().get(FOUNDER).orElseThrow()));
     return Membership.ofApplication(
         founder,
         new StoredMembership(persistence.network(), STATE),
@@ -60,7 +57,7 @@ final class StoredMembership implements MembershipStore {
   static Membership ofCluster(Persistence persistence, ClusterSecret secret) throws IOException {
     StoreNetwork facts = persistence.network();
     String fact = STATE + " " + secret.networkKey().fingerprint();
-    var _ = facts.putIfAbsent(fact, HexFormat.of().formatHex(secret.firstState()));
+    var _ = facts.putIfAbsent(fact, HEX.formatHex(secret.firstState()));
     return Membership.ofCluster(
         secret, new StoredMembership(facts, fact), persistence.database().clock());
   }
@@ -69,7 +66,7 @@ final class StoredMembership implements MembershipStore {
   public byte[] read() throws IOException {
     try {
       lastRead = facts.get(fact).orElse("");
-      return HexFormat.of().parseHex(lastRead);
+      return HEX.parseHex(lastRead);
     } catch (StoreAccessException | IllegalArgumentException failed) {
       throw new IOException(failed.getMessage(), failed);
     }
@@ -78,7 +75,7 @@ final class StoredMembership implements MembershipStore {
   @Override
   public void write(byte[] state) throws IOException {
     try {
-      if (!facts.replace(fact, lastRead, HexFormat.of().formatHex(state))) {
+      if (!facts.replace(fact, lastRead, HEX.formatHex(state))) {
         throw new IOException("another instance has just changed them");
       }
     } catch (StoreAccessException failed) {

@@ -295,9 +295,7 @@ final class RequestRules {
             .maxAttempts(attempts)
             .attemptTimeout(
                 needsAttemptTimeout
-                    ? min(
-                        catalog.attemptTimeout(request.type()).orElse(ATTEMPT_TIMEOUT),
-                        config.maxTimeout())
+                    ? min(ATTEMPT_TIMEOUT, config.maxTimeout())
                     : asked.attemptTimeout())
             .runAt(runAt(asked))
             .delay(asked.delay() != null && asked.delay().isPositive() ? asked.delay() : null)

@@ -145,12 +145,8 @@ final class Claims implements AutoCloseable {
 
   /** The stored cancellations of the claimed jobs. */
   List<CancelRequested> cancellations() {
-    return database
-        .reads()
-        .sql(tables.sql("cancellations_of_owner"))
-        .param(self.toString())
-        .query(Claims::cancellation)
-        .list();
+    String sql = tables.sql("cancellations_of_owner");
+    return database.query(sql, Claims::cancellation, self.toString()).list();
   }
 
   private static CancelRequested cancellation(ResultSet row, int number) throws SQLException {

@@ -616,15 +616,7 @@ final class JobTables {
             FailureCode.INTERNAL,
             "The database has rejected the data of this job, which may have run. The log of its"
                 + " requester has the reason.");
-    return new Outcome(
-        job.id(),
-        job.spec().type(),
-        JobStatus.FAILED,
-        job.requester(),
-        job.worker(),
-        job.attempts().size(),
-        failure,
-        null);
+    return Outcome.failed(job, failure);
   }
 
   /** A row of {@code load_jobs}. */

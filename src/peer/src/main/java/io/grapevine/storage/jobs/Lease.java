@@ -135,14 +135,7 @@ final class Lease implements AutoCloseable {
                 throw StoreFailures.accessException(failed);
               }
             });
-    database
-        .notifications()
-        .subscribe(
-            hint -> {
-              if (hint.equals(HINT)) {
-                renewals.wake();
-              }
-            });
+    database.notifications().subscribe(HINT, renewals::wake);
     task = renewals;
     renewals.start();
   }

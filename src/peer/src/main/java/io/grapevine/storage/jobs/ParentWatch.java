@@ -7,6 +7,7 @@ import io.grapevine.coordination.machine.DiskFullException;
 import io.grapevine.job.JobId;
 import io.grapevine.scheduler.StalledTrees;
 import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.Write;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -59,15 +60,7 @@ final class ParentWatch implements AutoCloseable {
   }
 
   void start() {
-    context
-        .database()
-        .notifications()
-        .subscribe(
-            hint -> {
-              if (hint.equals(HINT)) {
-                task.wake();
-              }
-            });
+    context.database().notifications().subscribe(HINT, task::wake);
     task.start();
   }
 
@@ -110,17 +103,9 @@ final class ParentWatch implements AutoCloseable {
       }
       // It goes behind the others, which may be the deletions that make room for it.
       long again = Columns.nanos(context.clock().instant().plus(delay));
-      var _ =
-          context
-              .database()
-              .writer()
-              .submit(
-                  batch ->
-                      batch.execute(
-                          context.trees().sql("block_parent"),
-                          again,
-                          obstacle(failure),
-                          Columns.id(parent)));
+      String sql = context.trees().sql("block_parent");
+      Write block = batch -> batch.execute(sql, again, obstacle(failure), Columns.id(parent));
+      var _ = context.database().writer().submit(block);
     } finally {
       CompletableFuture.delayedExecutor(delay.toMillis(), TimeUnit.MILLISECONDS)
           .execute(

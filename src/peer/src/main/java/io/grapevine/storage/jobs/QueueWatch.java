@@ -119,14 +119,7 @@ final class QueueWatch implements AutoCloseable {
     ownership = owner;
     // The scheduler must know of a pause before it recovers jobs, or it would let them expire.
     reportRules(owner);
-    database
-        .notifications()
-        .subscribe(
-            hint -> {
-              if (hint.equals(HINT)) {
-                task.wake();
-              }
-            });
+    database.notifications().subscribe(HINT, task::wake);
     task.start();
   }
 
@@ -162,7 +155,7 @@ final class QueueWatch implements AutoCloseable {
   /** Does what is due, and returns the time until the next poll. */
   private Duration poll() {
     Ownership owner = requireNonNull(ownership);
-    Look look = database.reads().sql(tables.sql("look")).query((row, _) -> look(row)).single();
+    Look look = database.query(tables.sql("look"), (row, _) -> look(row)).single();
     hasSuccessors = look.hasSuccessors() || look.hasArrivals();
     if (look.hasCancellations()) {
       claims.cancellations().forEach(owner::report);
@@ -274,12 +267,7 @@ final class QueueWatch implements AutoCloseable {
   }
 
   private List<Doomed> cancelled() {
-    return database
-        .reads()
-        .sql(tables.sql("cancelled_jobs"))
-        .param(MAX_ENDING)
-        .query(QueueWatch::doomed)
-        .list();
+    return database.query(tables.sql("cancelled_jobs"), QueueWatch::doomed, MAX_ENDING).list();
   }
 
   private static Doomed doomed(ResultSet row, int number) throws SQLException {

@@ -185,10 +185,7 @@ final class Retention implements AutoCloseable {
     long left = successes.isEmpty() ? 0 : Math.max(shortage, surplus);
     while (left > 0 && !task.isClosed()) {
       long portion = Math.min(left, BYTES_PER_WRITE);
-      List<Payload> dropped =
-          StoreFailures.await(
-              database.writer().call(batch -> dropOldest(batch, portion, sparedSince)),
-              WRITE_LIMIT);
+      List<Payload> dropped = call(batch -> dropOldest(batch, portion, sparedSince));
       dropped.forEach(it -> freed.merge(it.client(), it.bytes(), Long::sum));
       left = dropped.isEmpty() ? 0 : left - dropped.stream().mapToLong(Payload::bytes).sum();
     }
@@ -260,13 +257,7 @@ final class Retention implements AutoCloseable {
         && !task.isClosed()
         && !reads.sql(any).params(client, before).query(Integer.class).list().isEmpty()) {
       long limit = Math.min(wanted - deleted, KEYS_PER_WRITE);
-      deleted +=
-          StoreFailures.await(
-              database
-                  .writer()
-                  .call(
-                      batch -> batch.execute(tables.sql("delete_old_keys"), client, before, limit)),
-              WRITE_LIMIT);
+      deleted += call(batch -> batch.execute(tables.sql("delete_old_keys"), client, before, limit));
     }
     return deleted;
   }
@@ -343,8 +334,7 @@ final class Retention implements AutoCloseable {
         (row, _) ->
             new Finished(
                 Columns.job(row, "id"), row.getLong("content_size"), row.getLong("finished_at"));
-    return StoreFailures.await(
-        database.writer().call(batch -> batch.query(sql, mapper, values)), WRITE_LIMIT);
+    return call(batch -> batch.query(sql, mapper, values));
   }
 
   /** Deletes jobs, except those whose rows are locked. */
@@ -361,7 +351,7 @@ final class Retention implements AutoCloseable {
         };
     Optional<List<JobId>> done = Optional.empty();
     while (done.isEmpty() && !jobs.isEmpty() && !task.isClosed()) {
-      done = StoreFailures.await(database.writer().call(step), WRITE_LIMIT);
+      done = call(step);
     }
     Set<JobId> gone = new LinkedHashSet<>(done.orElse(List.of()));
     gone.forEach(listener);
@@ -391,6 +381,10 @@ final class Retention implements AutoCloseable {
 
   private long freePages() {
     return reads.sql("PRAGMA freelist_count").query((row, number) -> row.getLong(1)).single();
+  }
+
+  private <T> T call(GroupWriter.Call<T> call) {
+    return StoreFailures.await(database.writer().call(call), WRITE_LIMIT);
   }
 
   private void write(Write write) {

@@ -63,14 +63,7 @@ final class SqlCallbackStore implements CallbackStore {
     this.database = database;
     this.tables = tables;
     // A requester that has stopped leaves its callbacks to the others.
-    database
-        .notifications()
-        .subscribe(
-            hint -> {
-              if (hint.equals(Lease.HINT)) {
-                added();
-              }
-            });
+    database.notifications().subscribe(Lease.HINT, this::added);
   }
 
   /** Adds the callback of a finished job. Call {@link #added} after the commit. */
@@ -174,8 +167,7 @@ final class SqlCallbackStore implements CallbackStore {
 
   private <T> List<T> query(String columns, WhereClause where, String end, RowMapper<T> mapper) {
     String sql = "SELECT " + columns + " FROM callbacks" + where + end;
-    return StoreFailures.read(
-        () -> database.reads().sql(sql).params(where.values()).query(mapper).list());
+    return StoreFailures.read(database.query(sql, mapper, where.values().toArray())::list);
   }
 
   private void write(Write write) {

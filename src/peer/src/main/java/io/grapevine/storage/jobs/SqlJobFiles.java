@@ -72,7 +72,7 @@ final class SqlJobFiles implements JobFiles {
   }
 
   <T> List<T> query(String name, RowMapper<T> mapper, Object... values) {
-    return StoreFailures.read(database.reads().sql(sql(name)).params(values).query(mapper)::list);
+    return StoreFailures.read(database.query(sql(name), mapper, values)::list);
   }
 
   /** See {@link Database#scan}. */

@@ -10,6 +10,7 @@ import io.grapevine.storage.sql.Write;
 import java.io.ByteArrayOutputStream;
 import java.util.List;
 import java.util.Optional;
+import org.springframework.jdbc.core.RowMapper;
 
 /**
  * Stores each piece of a log as a row, so that a job writes only its new lines and never its own
@@ -37,17 +38,11 @@ record SqlJobLogs(Database database, JobTables tables) implements JobLogs {
 
   @Override
   public Optional<LogPiece> read(AttemptId attempt, long after) {
-    List<LogPiece> pieces =
-        StoreFailures.read(
-            () ->
-                database
-                    .reads()
-                    .sql(tables.sql("read_log"))
-                    .params(Columns.id(attempt.job()), attempt.number(), after)
-                    .query(
-                        (row, _) ->
-                            new LogPiece(row.getLong("ends_at"), Bytes.wrap(row.getBytes("piece"))))
-                    .list());
+    RowMapper<LogPiece> mapper =
+        (row, _) -> new LogPiece(row.getLong("ends_at"), Bytes.wrap(row.getBytes("piece")));
+    byte[] job = Columns.id(attempt.job());
+    var query = database.query(tables.sql("read_log"), mapper, job, attempt.number(), after);
+    List<LogPiece> pieces = StoreFailures.read(query::list);
     ByteArrayOutputStream text = new ByteArrayOutputStream();
     pieces.forEach(piece -> text.writeBytes(piece.text().array()));
     return pieces.isEmpty()

@@ -580,14 +580,8 @@ public final class SqlJobStore implements JobStore {
 
   @Override
   public Set<JobId> unfinishedAmong(List<JobId> ids) {
-    return read(
-        () ->
-            database
-                .reads()
-                .sql(tables.sql("unfinished_among"))
-                .param(database.dialect().anyOf(ids))
-                .query(JobTables::id)
-                .set());
+    String among = database.dialect().anyOf(ids);
+    return read(database.query(tables.sql("unfinished_among"), JobTables::id, among)::set);
   }
 
   @Override

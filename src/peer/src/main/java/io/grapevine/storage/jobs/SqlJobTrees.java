@@ -55,7 +55,7 @@ final class SqlJobTrees implements JobTrees {
   }
 
   <T> List<T> query(String name, RowMapper<T> mapper, Object... values) {
-    return StoreFailures.read(database.reads().sql(sql(name)).params(values).query(mapper)::list);
+    return StoreFailures.read(database.query(sql(name), mapper, values)::list);
   }
 
   /** See {@link Database#scan}. */

@@ -53,13 +53,9 @@ public final class SqlPeerNames implements PeerNames.Archive {
 
   @Override
   public Optional<String> find(PeerId peer) {
+    String sql = "SELECT name FROM peer_names WHERE peer = ?";
     try {
-      return database
-          .reads()
-          .sql("SELECT name FROM peer_names WHERE peer = ?")
-          .param(peer.toString())
-          .query((row, _) -> row.getString("name"))
-          .optional();
+      return database.query(sql, (row, _) -> row.getString("name"), peer.toString()).optional();
     } catch (DataAccessException _) {
       return Optional.empty();
     }

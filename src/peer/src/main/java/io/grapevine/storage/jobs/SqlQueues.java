@@ -79,9 +79,9 @@ final class SqlQueues implements Queues {
   /** Reads the rules of all queues that have ever had one. */
   Map<WorkType, Rules> look() {
     long now = Columns.nanos(clock.instant());
-    var query = database.reads().sql(sql.get("select_rules")).params(now, now);
+    var query = database.query(sql.get("select_rules"), (row, _) -> rules(row, now), now, now);
     Map<WorkType, Rules> all =
-        StoreFailures.read(query.query((row, _) -> rules(row, now))::list).stream()
+        StoreFailures.read(query::list).stream()
             .collect(Collectors.toMap(Rules::type, rules -> rules));
     latest = all;
     return all;
@@ -252,10 +252,9 @@ final class SqlQueues implements Queues {
   @Override
   public Map<PeerId, Long> rewards(WorkRole by) {
     var query =
-        database
-            .reads()
-            .sql(sql.get(by == WorkRole.WORKER ? "rewards_by_worker" : "rewards_by_requester"))
-            .query((row, _) -> Map.entry(Columns.peer(row, "peer"), row.getLong("total")));
+        database.query(
+            sql.get(by == WorkRole.WORKER ? "rewards_by_worker" : "rewards_by_requester"),
+            (row, _) -> Map.entry(Columns.peer(row, "peer"), row.getLong("total")));
     return StoreFailures.read(query::list).stream()
         .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
   }

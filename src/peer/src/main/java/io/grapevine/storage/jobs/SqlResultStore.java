@@ -84,7 +84,7 @@ public final class SqlResultStore implements ResultStore {
         };
     return read(
         () ->
-            database.reads().sql(sql).param(worker).query(ifSound).list().stream()
+            database.query(sql, ifSound, worker).list().stream()
                 .flatMap(Optional::stream)
                 .toList());
   }
@@ -168,15 +168,9 @@ public final class SqlResultStore implements ResultStore {
 
   @Override
   public CompletableFuture<Optional<Content>> load(Assignment assignment) {
-    String sql = "SELECT " + COLUMNS + ", content AS result FROM worker_results";
-    return read(() ->
-            database
-                .reads()
-                .sql(sql + BY_KEY)
-                .params(key(assignment))
-                .query((row, _) -> pinned(row, assignment))
-                .optional())
-        .thenApply(result -> result.map(SqlResultStore::checked));
+    String sql = "SELECT " + COLUMNS + ", content AS result FROM worker_results" + BY_KEY;
+    var query = database.query(sql, (row, _) -> pinned(row, assignment), key(assignment).toArray());
+    return read(query::optional).thenApply(result -> result.map(SqlResultStore::checked));
   }
 
   private static Content checked(Content result) {

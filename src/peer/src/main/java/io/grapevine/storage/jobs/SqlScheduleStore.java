@@ -173,8 +173,7 @@ final class SqlScheduleStore implements ScheduleStore {
   }
 
   private <T> List<T> select(String statement, RowMapper<T> mapper, Object... values) {
-    return StoreFailures.read(
-        () -> database.reads().sql(sql.get(statement)).params(values).query(mapper).list());
+    return StoreFailures.read(database.query(sql.get(statement), mapper, values)::list);
   }
 
   private static Schedule schedule(ResultSet row, int number) throws SQLException {

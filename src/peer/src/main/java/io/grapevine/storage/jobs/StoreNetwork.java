@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.springframework.jdbc.core.RowMapper;
 
 /**
  * Stores the network of an application and the peers' addresses, so that peers on one store find
@@ -52,18 +53,10 @@ public final class StoreNetwork {
     String sql =
         "SELECT peer, addresses FROM owners WHERE peer <> ? AND addresses <> '' AND lease_until > "
             + database.dialect().nowMillis();
-    return StoreFailures.read(
-        () ->
-            database
-                .reads()
-                .sql(sql)
-                .param(self.toString())
-                .query(
-                    (row, _) ->
-                        Map.entry(Columns.peer(row, "peer"), parse(row.getString("addresses"))))
-                .list()
-                .stream()
-                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)));
+    RowMapper<Map.Entry<PeerId, List<Multiaddr>>> mapper =
+        (row, _) -> Map.entry(Columns.peer(row, "peer"), parse(row.getString("addresses")));
+    return select(sql, mapper, self.toString())
+        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
   }
 
   /** The peers that use this store now. */
@@ -105,15 +98,7 @@ public final class StoreNetwork {
     String sql =
         "SELECT %s FROM owners WHERE %<s <> '' AND lease_until > %s"
             .formatted(column, database.dialect().nowMillis());
-    return StoreFailures.read(
-            () ->
-                database
-                    .reads()
-                    .sql(sql)
-                    .query((row, _) -> List.of(row.getString(1).split(" ", -1)))
-                    .list())
-        .stream()
-        .flatMap(List::stream);
+    return select(sql, (row, _) -> row.getString(1).split(" ", -1)).flatMap(Stream::of);
   }
 
   /** Returns the schema of the first application that used this store, which may be this one. */
@@ -156,14 +141,12 @@ public final class StoreNetwork {
 
   /** Reads a fact that all peers on this store share. */
   public Optional<String> get(String name) {
-    return StoreFailures.read(
-        () ->
-            database
-                .reads()
-                .sql("SELECT value FROM store_facts WHERE name = ?")
-                .param(name)
-                .query(String.class)
-                .optional());
+    String sql = "SELECT value FROM store_facts WHERE name = ?";
+    return select(sql, (row, _) -> row.getString("value"), name).findFirst();
+  }
+
+  private <T> Stream<T> select(String sql, RowMapper<T> mapper, Object... values) {
+    return StoreFailures.read(database.query(sql, mapper, values)::list).stream();
   }
 
   private void write(String sql, Object... values) {

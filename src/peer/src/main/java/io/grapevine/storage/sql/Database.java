@@ -405,6 +405,12 @@ public final class Database implements AutoCloseable {
     return reads;
   }
 
+  /** A query of {@link #reads}, which runs when the caller asks for its rows. */
+  public <T> JdbcClient.MappedQuerySpec<T> query(
+      String sql, RowMapper<T> mapper, Object... values) {
+    return reads.sql(sql).params(values).query(mapper);
+  }
+
   /** Hints to and from the other processes that use this database. */
   public Notifications notifications() {
     return notifications;
@@ -416,7 +422,7 @@ public final class Database implements AutoCloseable {
    */
   public <T> List<T> scan(String sql, RowMapper<T> mapper, Object... values) {
     if (dialect == Dialect.SQLITE) {
-      return reads.sql(sql).params(values).query(mapper).list();
+      return query(sql, mapper, values).list();
     }
     try (Connection connection = pool.getConnection()) {
       // The pool rolls this transaction back, and undoes the settings.

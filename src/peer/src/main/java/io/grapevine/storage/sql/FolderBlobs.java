@@ -80,10 +80,7 @@ final class FolderBlobs implements BlobStore {
           .flatMap(
               some ->
                   database
-                      .reads()
-                      .sql(UNUSED)
-                      .param(Dialect.SQLITE.anyDigestOf(some))
-                      .query(FolderBlobs::digest)
+                      .query(UNUSED, FolderBlobs::digest, Dialect.SQLITE.anyDigestOf(some))
                       .list()
                       .stream())
           .forEach(this::deleteIfUnused);

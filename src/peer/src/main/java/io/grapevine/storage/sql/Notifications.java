@@ -104,6 +104,16 @@ public final class Notifications implements AutoCloseable {
     subscribers.add(subscriber);
   }
 
+  /** Like {@link #subscribe(Consumer)}, for one hint. */
+  public void subscribe(String wanted, Runnable subscriber) {
+    subscribe(
+        hint -> {
+          if (hint.equals(wanted)) {
+            subscriber.run();
+          }
+        });
+  }
+
   private synchronized void flush() {
     for (List<String> hints :
         unsent.stream().gather(Gatherers.windowFixed(HINTS_PER_NOTIFICATION)).toList()) {

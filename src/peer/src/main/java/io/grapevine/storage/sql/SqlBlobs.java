@@ -96,12 +96,11 @@ final class SqlBlobs implements BlobStore {
   /** Whether a store has files that only a peer with its bucket can read. */
   static boolean needsBucket(Database database) {
     String onlyObjects = database.dialect() == Dialect.SQLITE ? "" : " WHERE in_bucket = 1";
-    return !database
-        .reads()
-        .sql("SELECT 1 FROM blobs" + onlyObjects + " LIMIT 1")
-        .query()
-        .listOfRows()
-        .isEmpty();
+    return hasRows(database, "SELECT 1 FROM blobs" + onlyObjects + " LIMIT 1");
+  }
+
+  private static boolean hasRows(Database database, String query, Object... values) {
+    return !database.query(query, (_, _) -> true, values).list().isEmpty();
   }
 
   @Override
@@ -271,13 +270,7 @@ final class SqlBlobs implements BlobStore {
   @Override
   public boolean contains(Digest digest, long size) {
     return isEarlier(digest, size)
-        || !database
-            .reads()
-            .sql(sql.get("find_copy"))
-            .params(digest.toBytes(), size)
-            .query()
-            .listOfRows()
-            .isEmpty();
+        || hasRows(database, sql.get("find_copy"), digest.toBytes(), size);
   }
 
   @Override

@@ -10,7 +10,6 @@ import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.work.PayloadInspector;
 import io.grapevine.work.WorkHandler;
-import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -125,11 +124,6 @@ public final class HandlerCatalog implements WorkCatalog {
       LOG.debug("The handler of {} has failed to name the group of an item", type, defect);
       return "";
     }
-  }
-
-  @Override
-  public Optional<Duration> attemptTimeout(WorkType type) {
-    return handler(type).flatMap(WorkHandler::attemptTimeout);
   }
 
   /** The concurrency that each handler asks for. */

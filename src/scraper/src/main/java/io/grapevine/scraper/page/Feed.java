@@ -119,9 +119,8 @@ record Feed(String title, String description, String language, List<FeedEntry> e
   /** Text or escaped HTML; of the elements that Atom allows there, only the text. */
   private static String content(Element element) {
     return element
-        .nodeStream()
-        .filter(TextNode.class::isInstance)
-        .map(text -> ((TextNode) text).getWholeText())
+        .nodeStream(TextNode.class)
+        .map(TextNode::getWholeText)
         .collect(Collectors.joining())
         .strip();
   }

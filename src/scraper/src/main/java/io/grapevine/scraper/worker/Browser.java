@@ -7,12 +7,10 @@ import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.http.TargetAddresses;
 import java.io.File;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,6 +23,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.util.FileSystemUtils;
 
 /**
  * Runs the scripts of a page in Chromium, which reaches the network only through a {@link
@@ -180,11 +179,9 @@ final class Browser {
   }
 
   private static void delete(Path folder) {
-    try (Stream<Path> files = Files.walk(folder)) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.deleteIfExists(file);
-      }
-    } catch (IOException | UncheckedIOException failed) {
+    try {
+      FileSystemUtils.deleteRecursively(folder);
+    } catch (IOException failed) {
       LOG.debug("The profile of a browser was not deleted", failed);
     }
   }

@@ -146,9 +146,7 @@ record FetchedPage(
     Optional<String> target =
         Refresh.target(header, body.array(), type(), address.toString(), statusCode / 100 == 2);
     try {
-      return target.isEmpty()
-          ? Optional.empty()
-          : Optional.of(address.resolve(target.get())).filter(url -> !url.equals(address));
+      return target.map(address::resolve).filter(url -> !url.equals(address));
     } catch (WorkFailedException noPage) {
       return Optional.empty();
     }

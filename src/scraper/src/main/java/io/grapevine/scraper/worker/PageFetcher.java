@@ -159,11 +159,8 @@ final class PageFetcher implements AutoCloseable {
 
   /** The target of an HTTP redirect; empty for other responses. */
   private static Optional<HttpUrl> redirect(FetchedPage page) {
-    Optional<String> location = page.redirect();
     try {
-      return location.isEmpty()
-          ? Optional.empty()
-          : Optional.of(page.address().resolve(location.get()));
+      return page.redirect().map(page.address()::resolve);
     } catch (WorkFailedException noPage) {
       throw WorkFailedException.badInput(
           "%s redirects elsewhere: %s".formatted(page.address(), noPage.getMessage()));

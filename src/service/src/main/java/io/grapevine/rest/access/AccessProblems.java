@@ -28,37 +28,30 @@ final class AccessProblems implements AuthenticationEntryPoint, AccessDeniedHand
   public void commence(
       HttpServletRequest request, HttpServletResponse response, AuthenticationException cause)
       throws IOException {
-    if (cause instanceof AuthenticationServiceException) {
-      ProblemWriter.write(
-          request,
-          response,
-          ProblemException.temporary(
-              ProblemType.ISSUER_UNREACHABLE,
-              "The issuer of the token cannot be reached to check the token. Retry later."));
-    } else if (cause instanceof CredentialsExpiredException) {
+    if (cause instanceof CredentialsExpiredException
+        || cause instanceof OAuth2AuthenticationException) {
       response.setHeader(HttpHeaders.WWW_AUTHENTICATE, "Bearer error=\"invalid_token\"");
-      ProblemWriter.write(
-          request,
-          response,
-          ProblemException.of(ProblemType.UNAUTHENTICATED, String.valueOf(cause.getMessage())));
-    } else if (cause instanceof OAuth2AuthenticationException token) {
-      response.setHeader(HttpHeaders.WWW_AUTHENTICATE, "Bearer error=\"invalid_token\"");
-      ProblemWriter.write(
-          request,
-          response,
-          ProblemException.of(
-              ProblemType.UNAUTHENTICATED,
-              "The key is refused: %s.%s"
-                  .formatted(token.getError().getDescription(), advice(token))));
-    } else {
-      ProblemWriter.write(
-          request,
-          response,
-          ProblemException.of(
-              ProblemType.UNAUTHENTICATED,
-              "This call needs a key. Send the header Authorization: Bearer KEY. The owner of this"
-                  + " peer finds a key in data/access.key."));
     }
+    ProblemException problem =
+        switch (cause) {
+          case AuthenticationServiceException _ ->
+              ProblemException.temporary(
+                  ProblemType.ISSUER_UNREACHABLE,
+                  "The issuer of the token cannot be reached to check the token. Retry later.");
+          case CredentialsExpiredException _ ->
+              ProblemException.of(ProblemType.UNAUTHENTICATED, String.valueOf(cause.getMessage()));
+          case OAuth2AuthenticationException token ->
+              ProblemException.of(
+                  ProblemType.UNAUTHENTICATED,
+                  "The key is refused: %s.%s"
+                      .formatted(token.getError().getDescription(), advice(token)));
+          default ->
+              ProblemException.of(
+                  ProblemType.UNAUTHENTICATED,
+                  "This call needs a key. Send the header Authorization: Bearer KEY. The owner of"
+                      + " this peer finds a key in data/access.key.");
+        };
+    ProblemWriter.write(request, response, problem);
   }
 
   private static String advice(OAuth2AuthenticationException refused) {

@@ -4,35 +4,24 @@ import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.channel.PeerHttp;
-import io.grapevine.membership.NetworkMembers;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.access.AccessRules;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.web.servlet.config.annotation.InterceptorRegistry;
 import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 
 /** Forwards HTTP calls to other peers, and accepts those that other peers forward. */
 @Configuration(proxyBeanMethods = false)
+@Import(RequesterForwarding.class)
 class ForwardedCallsConfiguration {
 
   @Bean
   Callers callers(Access access, AccessRules rules, PeerNames names) {
     return new Callers(access, rules, names.self());
-  }
-
-  @Bean
-  RequesterForwarding requesterForwarding(
-      PeerNames names,
-      JobViews views,
-      NetworkMembers members,
-      PeerHttp peers,
-      Callers callers,
-      AccessRules rules,
-      RestProperties properties) {
-    return new RequesterForwarding(names, views, members, peers, callers, rules, properties);
   }
 
   @Bean

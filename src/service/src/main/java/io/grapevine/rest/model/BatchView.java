@@ -75,7 +75,7 @@ public record BatchView(
         failed,
         waitsFor,
         latest.values().stream().map(refusal -> RefusalView.of(refusal, names)).toList(),
-        outcome == null || outcome.failure() == null ? null : FailureView.of(outcome.failure()),
+        outcome == null ? null : FailureView.of(outcome.failure()),
         batch.spec().options().callback(),
         callback);
   }

@@ -18,7 +18,6 @@ import jakarta.validation.constraints.Min;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -220,9 +219,7 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
   }
 
   private static String expected(@Nullable Class<?> type) {
-    return type != null && type.isEnum()
-        ? "must be one of " + Arrays.toString(type.getEnumConstants())
-        : Optional.ofNullable(type).map(EXPECTED::get).orElse("is malformed");
+    return Optional.ofNullable(type).map(EXPECTED::get).orElse("is malformed");
   }
 
   private static ProblemDetail internal(Exception cause) {

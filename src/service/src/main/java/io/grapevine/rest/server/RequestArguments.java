@@ -2,7 +2,6 @@ package io.grapevine.rest.server;
 
 import io.grapevine.coordination.Caller;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.ApiClient;
@@ -31,7 +30,6 @@ class RequestArguments implements WebMvcConfigurer {
     add(registry, JobId.class, text -> JobId.parse(text).orElseThrow());
     add(registry, PeerId.class, Parameters::peerId);
     add(registry, WorkType.class, WorkType::new);
-    add(registry, JobStatus.class, JobStatus::valueOf);
     add(registry, Integer.class, Integer::valueOf);
     add(registry, Long.class, Long::valueOf);
     // A plus sign in a query means a space, unless the client encodes it.

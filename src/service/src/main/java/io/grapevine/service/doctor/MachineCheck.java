@@ -13,34 +13,24 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Checks the store, the disk and the work types of this peer. */
-final class MachineCheck implements Finding.Check {
+/**
+ * Checks the store, the disk and the work types of this peer.
+ *
+ * @param data existing directory in which the peer keeps its files
+ * @param offDuty why the settings of the machine allow no work at the moment
+ * @param obstacles work types that cannot be done at the moment, and why
+ */
+record MachineCheck(
+    Supplier<JobStore.Health> store,
+    Path data,
+    Supplier<Optional<String>> offDuty,
+    Supplier<Map<WorkType, String>> obstacles)
+    implements Finding.Check {
   /** Jobs and results fill less within hours. */
   static final long MIN_FREE_BYTES = 1L << 30;
 
   /** One large job needs more. */
   private static final long FULL_BYTES = 16L << 20;
-
-  private final Supplier<JobStore.Health> store;
-  private final Path data;
-  private final Supplier<Optional<String>> offDuty;
-  private final Supplier<Map<WorkType, String>> obstacles;
-
-  /**
-   * @param data existing directory in which the peer keeps its files
-   * @param offDuty why the settings of the machine allow no work at the moment
-   * @param obstacles work types that cannot be done at the moment, and why
-   */
-  MachineCheck(
-      Supplier<JobStore.Health> store,
-      Path data,
-      Supplier<Optional<String>> offDuty,
-      Supplier<Map<WorkType, String>> obstacles) {
-    this.store = store;
-    this.data = data;
-    this.offDuty = offDuty;
-    this.obstacles = obstacles;
-  }
 
   @Override
   public List<Finding> examine() {

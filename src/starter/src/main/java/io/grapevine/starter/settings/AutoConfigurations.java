@@ -19,14 +19,10 @@ public final class AutoConfigurations {
   /** The records of settings that they declare. */
   public static List<Class<?>> settings() {
     return ImportCandidates.load(AutoConfiguration.class, LOADER).getCandidates().stream()
-        .filter(AutoConfigurations::isOwn)
+        .filter(name -> name.startsWith("io.grapevine."))
         .map(name -> ClassUtils.resolveClassName(name, LOADER))
         .flatMap(type -> Stream.of(type.getAnnotationsByType(EnableConfigurationProperties.class)))
         .<Class<?>>flatMap(declared -> Stream.of(declared.value()))
         .toList();
-  }
-
-  private static boolean isOwn(String name) {
-    return name.startsWith("io.grapevine.");
   }
 }
