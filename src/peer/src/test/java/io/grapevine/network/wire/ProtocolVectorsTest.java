@@ -1,6 +1,7 @@
 package io.grapevine.network.wire;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -52,11 +53,11 @@ import io.grapevine.membership.MemberList;
 import io.grapevine.membership.MembershipException;
 import io.grapevine.membership.Rights;
 import io.grapevine.network.Topics;
+import io.grapevine.testing.Fixtures;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.SignedReceipts;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -77,9 +78,10 @@ import tools.jackson.databind.node.ObjectNode;
  */
 class ProtocolVectorsTest {
   private static final Path FILE = Path.of("docs/reference/protocol-vectors.json");
-  private static final String RENEW =
-      "The wire format has changed. Check docs/reference/wire-protocol.md, then renew the vectors"
-          + " with: ./mvnw test -Dtest=ProtocolVectorsTest -Ddocs.renew=true";
+  private static final String CHANGED =
+      "The wire format has changed. If older peers can read it, update"
+          + " docs/reference/wire-protocol.md, and record the vectors as"
+          + " docs/explanation/upgrades.md says.";
   private static final HexFormat HEX = HexFormat.of();
   private static final JsonMapper JSON = JsonMapper.shared();
 
@@ -98,6 +100,8 @@ class ProtocolVectorsTest {
       Content.of("application/json", "{\"hello\":\"world\"}".getBytes(UTF_8));
   private static final Bytes NO_RECEIPTS = Bytes.wrap(new byte[0]);
   private static final long OFFER = 0x1122334455667788L;
+  private static final long TICKET = 0x0102030405060709L;
+  private static final Blob ZEROS = Blob.of(new byte[100_000]);
   private static final Duration SLOT_TIME = Duration.ofSeconds(3);
   private static final ReservationId RESERVATION = new ReservationId(0x0123456789abcdefL);
   private static final AwardToken TOKEN = new AwardToken(0x0011223344556677L, 0x8899aabbccddeeffL);
@@ -110,7 +114,7 @@ class ProtocolVectorsTest {
   private final ObjectNode vectors = JSON.createObjectNode();
 
   @Test
-  void vectorsAreWhatTheCodecsWrite() throws IOException, MembershipException {
+  void vectorsAreWhatTheCodecsWrite() throws Exception {
     KeyPair requester = key("requester", REQUESTER_KEY);
     KeyPair worker = key("worker", WORKER_KEY);
     vectors
@@ -130,6 +134,7 @@ class ProtocolVectorsTest {
     announcement(worker);
     questions();
     files();
+    treeOfFiles(requester, worker);
     assertThat(
             Stream.of(Part.getDescriptor(), BidFrame.getDescriptor())
                 .flatMap(frame -> frame.getOneofs().getFirst().getFields().stream())
@@ -137,11 +142,8 @@ class ProtocolVectorsTest {
         .as("each kind of message has a vector")
         .isSubsetOf(vectors.propertyNames());
 
-    String renewed = JSON.writerWithDefaultPrettyPrinter().writeValueAsString(vectors) + "\n";
-    if (Boolean.getBoolean("docs.renew")) {
-      Files.writeString(FILE, renewed);
-    }
-    assertThat(Files.readString(FILE)).as(RENEW).isEqualTo(renewed);
+    String written = JSON.writerWithDefaultPrettyPrinter().writeValueAsString(vectors) + "\n";
+    assertThat(written).as(CHANGED).isEqualTo(Fixtures.read(FILE, () -> written));
   }
 
   private KeyPair key(String name, String seedAndPublicKey) throws MalformedException {
@@ -265,27 +267,74 @@ class ProtocolVectorsTest {
 
   /** A payload with a file of 100 000 zeros, and a request for all but its first 1 000 bytes. */
   private void files() throws IOException {
-    long ticket = 0x0102030405060709L;
-    Blob zeros = Blob.of(new byte[100_000]);
+
     Content payload =
         Content.of(
             Content.JSON,
             Blob.of("{\"video\":null}".getBytes(UTF_8)),
-            FileList.of(List.of(new FileEntry("/video", "a.mkv", "video/x-matroska", zeros))));
-    vectors
-        .putObject("valueWithFile")
-        .put("body", payload.bytes().text())
-        .put("list", payload.files().text().bytes().text())
-        .put("size", payload.size())
-        .put("fingerprint", payload.fingerprint().hex());
+            FileList.of(List.of(new FileEntry("/video", "a.mkv", "video/x-matroska", ZEROS))));
+    value("valueWithFile", payload);
     byte[] manifest = PackedContent.pack(payload, 65_536);
     work(
         "payloadWithFile",
-        new WorkMessage.Payload(Content.JSON, manifest.length, ticket, null),
+        new WorkMessage.Payload(Content.JSON, manifest.length, TICKET, null),
         manifest);
     var wanted =
-        WantedBlob.newBuilder().setDigest(WireFields.digest(zeros.digest())).setOffset(1_000);
-    message("fileRequest", FileRequest.newBuilder().setTicket(ticket).addBlobs(wanted));
+        WantedBlob.newBuilder().setDigest(WireFields.digest(ZEROS.digest())).setOffset(1_000);
+    message("fileRequest", FileRequest.newBuilder().setTicket(TICKET).addBlobs(wanted));
+  }
+
+  /**
+   * A result lists two children that share the file of zeros, and a last step. The first child then
+   * gets its payload, and returns one file. The small files come with the manifests.
+   */
+  private void treeOfFiles(KeyPair requester, KeyPair worker) throws IOException {
+    Child last = new Child(TYPE, PAYLOAD, JobOptions.DEFAULTS, true, "results");
+    Content list = ChildList.of(List.of(childWithFiles("one"), childWithFiles("two"), last));
+    value("childrenWithFiles", list);
+    resultWithManifest("resultWithChildrenAndFiles", list, requester, worker);
+    Content payload = requireNonNull(new ChildList(list, TYPE, 0).next()).payload();
+    byte[] manifest = PackedContent.pack(payload, 65_536);
+    work(
+        "payloadOfChild",
+        new WorkMessage.Payload(Content.JSON, manifest.length, TICKET, null),
+        manifest);
+    Content file = Content.ofFile("done.txt", "text/plain", Blob.of("ONE".getBytes(UTF_8)));
+    resultWithManifest("resultOfChild", file, requester, worker);
+  }
+
+  private static Child childWithFiles(String part) {
+    FileList files =
+        FileList.of(
+            List.of(
+                new FileEntry("/logo", "logo.png", "image/png", ZEROS),
+                new FileEntry(
+                    "/part", part + ".txt", "text/plain", Blob.of(part.getBytes(UTF_8)))));
+    Blob body = Blob.of("{\"logo\":null,\"part\":null}".getBytes(UTF_8));
+    return new Child(TYPE, Content.of(Content.JSON, body, files), JobOptions.DEFAULTS);
+  }
+
+  private void resultWithManifest(String name, Content content, KeyPair requester, KeyPair worker)
+      throws IOException {
+    Receipt receipt =
+        SignedReceipts.seal(
+            worker,
+            ATTEMPT,
+            requester.peerId(),
+            content.fingerprint().keyed(DIGEST_KEY),
+            new Usage(Duration.ofMillis(2), PAYLOAD.size(), content.size()));
+    byte[] manifest = PackedContent.pack(content, 65_536);
+    var result = new WorkMessage.Result(content.mediaType(), manifest.length, TICKET, SLOT_TIME);
+    stream(name, frame(receipt.envelope(), result), manifest);
+  }
+
+  private void value(String name, Content content) {
+    vectors
+        .putObject(name)
+        .put("body", content.bytes().text())
+        .put("list", content.files().text().bytes().text())
+        .put("size", content.size())
+        .put("fingerprint", content.fingerprint().hex());
   }
 
   private void announcement(KeyPair worker) throws MalformedException {

@@ -3,8 +3,8 @@ package io.grapevine.storage.jobs;
 import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.job;
 import static io.grapevine.testing.JobSamples.peer;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -43,9 +43,9 @@ import io.grapevine.job.selection.ScoredBid;
 import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.storage.sql.StoreException;
 import io.grapevine.testing.CoordinationSamples;
+import io.grapevine.testing.Fixtures;
 import io.grapevine.testing.JobSamples;
-import java.io.IOException;
-import java.io.InputStream;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,6 +54,8 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class EventCodecTest {
+  private static final Path FILE =
+      Path.of("src/peer/src/test/resources/io/grapevine/storage/jobs/events.jsonl");
   private static final AttemptId ATTEMPT = new AttemptId(job(7), 3);
 
   @Test
@@ -69,13 +71,13 @@ class EventCodecTest {
 
   /** The file holds events in their stored form, so that no change of that form goes unnoticed. */
   @Test
-  void storedEventsAreDecoded() throws IOException {
-    List<String> stored;
-    try (InputStream file = EventCodecTest.class.getResourceAsStream("events.jsonl")) {
-      assertThat(file).isNotNull();
-      stored = new String(file.readAllBytes(), UTF_8).lines().toList();
-    }
-    assertThat(stored.stream().map(EventCodec::decode)).containsExactlyElementsOf(samples());
+  void storedEventsAreDecoded() throws Exception {
+    String stored =
+        Fixtures.read(
+            FILE,
+            () -> samples().stream().map(EventCodec::encode).collect(joining("\n", "", "\n")));
+
+    assertThat(stored.lines().map(EventCodec::decode)).containsExactlyElementsOf(samples());
   }
 
   @Test
@@ -228,10 +230,5 @@ class EventCodecTest {
             .build(),
         job(70),
         "ada");
-  }
-
-  /** Prints the samples in their stored form. Lines may be added to the file, but never changed. */
-  public static void main(String... arguments) {
-    samples().forEach(event -> System.out.println(EventCodec.encode(event)));
   }
 }

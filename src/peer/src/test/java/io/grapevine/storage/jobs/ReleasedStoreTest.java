@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.Child;
+import io.grapevine.coordination.ChildList;
 import io.grapevine.coordination.ChildPolicy;
 import io.grapevine.coordination.Cron;
 import io.grapevine.coordination.JobRequest;
@@ -17,6 +18,8 @@ import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
+import io.grapevine.job.FileEntry;
+import io.grapevine.job.FileList;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -26,6 +29,7 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Priority;
+import io.grapevine.job.data.Blob;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
@@ -34,14 +38,12 @@ import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.queue.Lanes;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.testing.Fixtures;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.work.runner.HandlerCatalog;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
@@ -50,16 +52,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.springframework.core.io.ClassPathResource;
 
 /**
  * Every later build must read the store of version 0.1, so the file with its dump never changes.
  */
 class ReleasedStoreTest {
+  private static final Path FILE =
+      Path.of("src/peer/src/test/resources/io/grapevine/storage/jobs/store-0.1.sql");
   private static final Schedule.Id NIGHTLY = new Schedule.Id("nightly", "ada");
   private static final Content RESULT = JobSamples.content("done");
   private static final JobEvent.Submitted WAITING =
@@ -68,24 +73,30 @@ class ReleasedStoreTest {
 
   private static final JobId PARENT = JobSamples.job(10);
 
-  /** The payload of each child is the number of its job. */
   private static final String CHILDREN =
       """
       {"type":"echo","payload":11}
       {"type":"echo","payload":12}
       """;
 
+  private static final JobId PARENT_WITH_FILES = JobSamples.job(20);
+
+  /** The file that all children of that parent share. It has two pieces, and so two checksums. */
+  private static final String LOGO = "\0".repeat(StoreDump.ZERO_RUN) + "logo";
+
+  private static String dump;
+
   private String url;
+
+  @BeforeAll
+  static void readDump(@TempDir Path folder) throws Exception {
+    dump = Fixtures.read(FILE, () -> record(folder));
+  }
 
   @BeforeEach
   void restore(@TempDir Path folder) throws IOException, SQLException {
-    url = "jdbc:sqlite:" + folder.resolve("old.db");
-    try (Connection connection = DriverManager.getConnection(url);
-        Statement statement = connection.createStatement()) {
-      statement.executeUpdate(
-          new ClassPathResource("store-0.1.sql", ReleasedStoreTest.class)
-              .getContentAsString(UTF_8));
-    }
+    StoreDump.restore(dump, folder);
+    url = StoreDump.url(folder);
   }
 
   @Test
@@ -129,11 +140,64 @@ class ReleasedStoreTest {
         SqlJobStore store = open(database)) {
       assertThat(store.trees().counts(PARENT)).isEqualTo(new JobTrees.Counts(2, 0, 1, 0, null));
 
-      runChild(store, 12);
+      runChild(store, own(store), 12, payload -> payload);
 
       assertThat(store.find(PARENT).map(Job::status)).contains(JobStatus.SUCCEEDED);
       assertThat(store.result(PARENT).orElseThrow().bytes().text()).isEqualTo("[11,12]");
     }
+  }
+
+  @Test
+  void halfDoneTreeOfFilesContinuesToItsEnd() throws IOException {
+    try (Database database = Database.open(DatabaseConfig.of(url));
+        SqlJobStore store = open(database)) {
+      // Retention must recognise the old files as needed.
+      var _ = store.backend.fileRetention.apply();
+      assertThat(store.trees().counts(PARENT_WITH_FILES).succeeded()).isEqualTo(1);
+      assertThat(store.payload(JobSamples.job(22)).orElseThrow().files())
+          .extracting(FileEntry::name)
+          .containsExactly("logo.txt", "part.txt");
+
+      RecordingOwner owner = own(store);
+      runChild(store, owner, 22, ReleasedStoreTest::concatenate);
+      runChild(store, owner, 23, ReleasedStoreTest::concatenate);
+
+      assertThat(store.find(PARENT_WITH_FILES).map(Job::status)).contains(JobStatus.SUCCEEDED);
+      Content result = store.result(PARENT_WITH_FILES).orElseThrow();
+      assertThat(result.bytes().text().replace(LOGO, "LOGO"))
+          .isEqualTo("LOGO one LOGO two credits");
+    }
+  }
+
+  /** The work of the tree of files, which joins the files of a payload into one. */
+  private static Content concatenate(Content payload) {
+    List<String> texts = payload.files().stream().map(it -> it.blob().bytes().text()).toList();
+    return Content.ofFile("all.txt", "text/plain", blob(String.join(" ", texts)));
+  }
+
+  /** Two children share a file, and the last step has a file besides their results. */
+  private static Content childrenWithFiles() {
+    FileEntry logo = file("logo", LOGO);
+    Content first = value("{\"job\":21,\"logo\":null,\"part\":null}", logo, file("part", "one"));
+    Content second = value("{\"job\":22,\"logo\":null,\"part\":null}", logo, file("part", "two"));
+    Content last = value("{\"job\":23,\"end\":null}", file("end", "credits"));
+    return ChildList.of(
+        List.of(
+            new Child(JobSamples.ECHO, first, JobOptions.DEFAULTS),
+            new Child(JobSamples.ECHO, second, JobOptions.DEFAULTS),
+            new Child(JobSamples.ECHO, last, JobOptions.DEFAULTS, true, "parts")));
+  }
+
+  private static Content value(String body, FileEntry... files) {
+    return Content.of(Content.JSON, blob(body), FileList.of(List.of(files)));
+  }
+
+  private static FileEntry file(String member, String text) {
+    return new FileEntry("/" + member, member + ".txt", "text/plain", blob(text));
+  }
+
+  private static Blob blob(String text) {
+    return Blob.of(text.getBytes(UTF_8));
   }
 
   /** A request with options of many kinds, since each of them is a part of its fingerprint. */
@@ -167,21 +231,33 @@ class ReleasedStoreTest {
     return store.recall(request.key().orElseThrow(), id -> spec(request, id)).orElseThrow();
   }
 
-  /** Plays the scheduler for the next child, which returns its payload. */
-  private static void runChild(SqlJobStore store, int number) throws IOException {
-    JobId child = JobSamples.job(number);
-    Content payload = store.payload(child).orElseThrow();
-    long lane = Lanes.of(store.find(child).orElseThrow().spec().withPayload(payload));
+  private static RecordingOwner own(SqlJobStore store) {
     RecordingOwner owner = new RecordingOwner();
     store.own(owner);
-    store.claim(StoredJobs.claimWithoutAwards(lane, 1));
-    var claimed = owner.await(SchedulerEvent.Claimed.class, _ -> true);
-    assertThat(store.isClaimed(child)).as("%s", claimed).isTrue();
-    store.appendAll(StoredJobs.success(number, payload), payload).join();
-    takeStep(store.backend);
+    return owner;
   }
 
-  private static void takeStep(SqlBackend backend) throws IOException {
+  /** Plays the scheduler and the worker for the next child. */
+  private static void runChild(
+      SqlJobStore store, RecordingOwner owner, int number, UnaryOperator<Content> work)
+      throws IOException {
+    JobId child = JobSamples.job(number);
+    Content payload = store.payload(child).orElseThrow();
+    JobSpec spec = store.find(child).orElseThrow().spec();
+    long lane = Lanes.of(spec.withPayload(payload));
+
+    store.claim(StoredJobs.claimWithoutAwards(lane, 1));
+    var claimed =
+        owner.await(
+            SchedulerEvent.Claimed.class,
+            it -> it.jobs().stream().anyMatch(job -> job.history().getFirst().job().equals(child)));
+    assertThat(store.isClaimed(child)).as("%s", claimed).isTrue();
+    Content result = work.apply(payload);
+    store.appendAll(StoredJobs.success(number, result), result).join();
+    takeStep(store.backend, requireNonNull(spec.parent()));
+  }
+
+  private static void takeStep(SqlBackend backend, JobId parent) throws IOException {
     Parent.takeStep(
         new Parent.Context(
             backend.self,
@@ -190,24 +266,25 @@ class ReleasedStoreTest {
             backend.trees,
             new NumberedChildren(),
             backend.clock),
-        PARENT,
+        parent,
         false);
   }
 
-  /** Stores a job whose worker has returned two children, of which the first has succeeded. */
-  private static void storeHalfDoneTree(SqlJobStore store) throws IOException {
-    Content list = Content.of(ListTypes.CHILDREN, CHILDREN.getBytes(UTF_8));
-    List<JobEvent> events = new ArrayList<>(StoredJobs.success(10, list));
+  /** Stores a job whose worker has returned this list, and makes its children. */
+  private static void storeParent(SqlJobStore store, int number, String client, Content list)
+      throws IOException {
+    JobId parent = JobSamples.job(number);
+    List<JobEvent> events = new ArrayList<>(StoredJobs.success(number, list));
     Outcome delivery = ((JobEvent.Concluded) events.removeLast()).outcome();
     events.add(
         new JobEvent.FannedOut(
-            PARENT, JobSamples.START, delivery, requireNonNull(delivery.receipt()).envelope()));
-    store.admit(StoredJobs.submitted(10), null, null).join();
+            parent, JobSamples.START, delivery, requireNonNull(delivery.receipt()).envelope()));
+    store.admit(StoredJobs.submitted(number, client, options -> options), null, null).join();
     store.appendAll(events, list).join();
-    takeStep(store.backend);
-    runChild(store, 11);
+    takeStep(store.backend, parent);
   }
 
+  /** Takes the id of each child from the only number in its payload. */
   private static final class NumberedChildren implements ChildPolicy {
     @Override
     public Optional<String> refusal(Job parent, Child child) {
@@ -216,7 +293,8 @@ class ReleasedStoreTest {
 
     @Override
     public JobEvent.Submitted entry(JobSpec parent, Child child) {
-      JobId id = JobSamples.job(Integer.parseInt(child.payload().bytes().text()));
+      JobId id =
+          JobSamples.job(Integer.parseInt(child.payload().bytes().text().replaceAll("\\D", "")));
       return submitted(
           new JobSpec(
               id, child.type(), child.payload(), parent.options(), parent.id(), parent.client()));
@@ -248,9 +326,14 @@ class ReleasedStoreTest {
         database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.fixed(JobSamples.START));
   }
 
-  /** Fills the store with this URL, so that a new release can add a dump of its own. */
-  public static void main(String... url) throws IOException {
-    try (Database database = Database.open(DatabaseConfig.of(url[0]));
+  private static String record(Path folder) throws IOException, SQLException {
+    fill(StoreDump.url(folder));
+    return "-- ReleasedStoreTest has recorded this store. It must not change after its release.\n"
+        + StoreDump.of(folder);
+  }
+
+  private static void fill(String url) throws IOException {
+    try (Database database = Database.open(DatabaseConfig.of(url));
         SqlJobStore store = open(database)) {
       store.admit(StoredJobs.submitted(1), null, null).join();
       for (JobEvent event : StoredJobs.success(1, RESULT)) {
@@ -261,7 +344,12 @@ class ReleasedStoreTest {
           .admit(submitted(spec(order, JobSamples.job(6))), order.key().orElseThrow(), null)
           .join();
       store.appendAll(StoredJobs.success(6, RESULT), RESULT).join();
-      storeHalfDoneTree(store);
+      storeParent(store, 10, "ada", Content.of(ListTypes.CHILDREN, CHILDREN.getBytes(UTF_8)));
+      RecordingOwner owner = own(store);
+      runChild(store, owner, 11, payload -> payload);
+      // This tree has another client, so that its children wait in a lane of their own.
+      storeParent(store, 20, "eve", childrenWithFiles());
+      runChild(store, owner, 21, ReleasedStoreTest::concatenate);
       storageOf(store).queues().setReward(JobSamples.ECHO, 7);
       store.admit(StoredJobs.submitted(5), null, award(5)).join();
       store.appendAll(StoredJobs.rewarded(5, RESULT, 7), RESULT).join();
