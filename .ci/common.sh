@@ -67,6 +67,7 @@ install_programs() {
   has nft || packages+=(nftables)
   has curl || packages+=(curl)
   has tesseract || packages+=(tesseract-ocr)
+  has ffmpeg || packages+=(ffmpeg)
   has jq || packages+=(jq)
   has_postgres >/dev/null || packages+=(postgresql)
   if [ ${#packages[@]} -gt 0 ] && has apt-get; then
