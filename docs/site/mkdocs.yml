@@ -9,7 +9,7 @@ exclude_docs: |
   /examples/
   /site/*
   !/site/style.css
-hooks: [links.py]
+hooks: [links.py, api.py]
 extra_css: [site/style.css]
 
 validation:

@@ -23,9 +23,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Generates four pages of {@code docs/reference} and the option types of the Python client from the
- * code, and fails if the committed ones differ. Each file has an introduction that is written by
- * hand, and all below the mark is generated.
+ * Generates three pages of {@code docs/reference} and the option types of the Python client from
+ * the code, and fails if the committed ones differ. Each file has an introduction that is written
+ * by hand, and all below the mark is generated.
  */
 class ReferencePagesTest {
   private static final String RENEW = "./mvnw test -Dtest=ReferencePagesTest -Ddocs.renew=true";
@@ -46,11 +46,6 @@ class ReferencePagesTest {
               .formatted(name, command.getUsageMessage(Ansi.OFF)));
     }
     assertGenerated("commands.md", overview.append(sections));
-  }
-
-  @Test
-  void apiPageFollowsTheContract() throws IOException {
-    assertGenerated("api.md", ApiReference.of(Path.of("openapi/grapevine.yaml")));
   }
 
   @Test

@@ -1,9 +1,6 @@
 package io.grapevine.libp2p.attack;
 
-/**
- * How large the attacks are: small enough for every build, or, with {@code -Dattack.full=true}, as
- * large as in the table of docs/develop/attacks.md.
- */
+/** How large the attacks are. They are small unless {@code -Dattack.full=true} is set. */
 final class Scale {
   private Scale() {}
 
