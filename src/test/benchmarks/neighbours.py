@@ -30,7 +30,7 @@ import time
 
 from figures import RUNS, draw_medians, median_and_range, print_header, print_row, save, subplots
 from support.http import free_port
-from support.peers import JAR, JAVA, processor_seconds
+from support.peers import IMAGE_OPTIONS, JAR, JAVA, processor_seconds
 
 PAYLOAD = "x" * 1024
 WORKERS = 3
@@ -169,17 +169,7 @@ class GrapevineServer(Grapevine):
     """With the collector, the heap and the options for the compilers that the image has."""
 
     title = "Grapevine, server"
-    options = (
-        "-XX:+UseSerialGC",
-        "-Xms96m",
-        "-Xmx600m",
-        "-XX:MaxNewSize=96m",
-        "-XX:Tier3DelayOn=1",
-        "-XX:Tier3DelayOff=0",
-        "-XX:FreqInlineSize=100",
-        "-XX:InlineSmallCode=1000",
-        "-XX:MaxInlineLevel=6",
-    )
+    options = ("-XX:MaxRAM=1g", *IMAGE_OPTIONS)
 
 
 class Celery(System):

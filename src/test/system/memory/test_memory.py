@@ -1,8 +1,8 @@
-"""Two real peers with the heap of the chart's pods, and each documented limit used at once. Linux only.
+"""Two real peers with the image's options and the memory of a pod, and each documented limit used at once. Linux only.
 
 The steps are results, queues, streams and mixed, and --step chooses among them.
 The queues stay long and the streams open for the steps that follow. The check fails if a job fails, or a peer ends or
-passes the limit of a pod.
+comes close to the limit of a pod.
 """
 
 import contextlib
@@ -18,10 +18,11 @@ from http.server import BaseHTTPRequestHandler
 from pathlib import Path
 
 from support.http import Server
-from support.peers import Peer
+from support.peers import IMAGE_OPTIONS, Peer
 from support.waiting import spawn
 
 LIMIT_MB = 1024
+MARGIN_MB = 100
 MEGABYTE = b"x" * (1 << 20)
 # Beyond the limits for bytes, tags, text and links.
 PAGE = b"<title>Large</title>" + b"".join(b'<p>%s<a href="/%d">on</a>' % (b"word " * 25, n) for n in range(140_000))
@@ -63,7 +64,6 @@ class Endpoint(BaseHTTPRequestHandler):
 
 class LimitedPeer(Peer):
     def __init__(self, folder, *settings):
-        heap = [f"-Xmx{LIMIT_MB * 6 // 10}m", "-Xms96m", "-XX:MaxNewSize=96m"]
         arguments = [
             "serve",
             "--grapevine.access.open=true",
@@ -72,7 +72,7 @@ class LimitedPeer(Peer):
             "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
             *settings,
         ]
-        super().__init__(folder, arguments, [*heap, "-XX:+ExitOnOutOfMemoryError", "-XX:+UseSerialGC"])
+        super().__init__(folder, arguments, [f"-XX:MaxRAM={LIMIT_MB}m", *IMAGE_OPTIONS])
         self.peak_mb = 0
         self.streams = []
 
@@ -202,7 +202,7 @@ def test_peers_stay_within_the_memory_of_a_pod(options, tmp_path, cleanup):
             ends = Counter(pool.map(lambda call: call(), calls))
         peaks = [peer.peak_mb for peer in peers]
         print(f"{name}: {dict(ends)} after {time.monotonic() - began:.0f} s; {peaks} of {LIMIT_MB} MB", flush=True)
-        if set(ends) != {"right"} or max(peaks) >= LIMIT_MB:
+        if set(ends) != {"right"} or max(peaks) > LIMIT_MB - MARGIN_MB:
             failed.append(name)
     assert not failed
     assert all(peer.process.poll() is None for peer in peers), "A peer has ended."

@@ -1,6 +1,7 @@
 """Peers as processes of the packaged jar. The environment variables JAR, and JAVA or JAVA_HOME, choose the program."""
 
 import os
+import re
 import signal
 import subprocess
 from pathlib import Path
@@ -19,6 +20,7 @@ def _find_java_home():
 JAVA_HOME = _find_java_home()
 JAVA = os.environ.get("JAVA", f"{JAVA_HOME}/bin/java" if JAVA_HOME else "java")
 JAR = os.path.abspath(os.environ.get("JAR", ROOT / "target/grapevine.jar"))
+IMAGE_OPTIONS = re.findall(r'"(-XX:(?!AOTCache)[^"]+)"', (ROOT / "Dockerfile").read_text())
 QUICK_START = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
 
 
