@@ -37,9 +37,10 @@ COPY --from=layers /layers/dependencies ./
 COPY --from=layers /layers/snapshot-dependencies ./
 COPY --from=layers /layers/application ./
 # A training run writes the AOT cache, which shortens the start. It runs in a temporary folder, so that its keys stay out of the image.
+# It caches no machine code, because the image will run on other processors than the one that has built it.
 RUN mkdir /tmp/training && cd /tmp/training \
- && java -XX:+UseSerialGC -XX:AOTCacheOutput=/grapevine/grapevine.aot -Dspring.context.exit=onRefresh -jar /grapevine/grapevine.jar \
-      --spring.profiles.active=local \
+ && java -XX:+UseSerialGC -XX:AOTCacheOutput=/grapevine/grapevine.aot -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching \
+      -Dspring.context.exit=onRefresh -jar /grapevine/grapevine.jar --spring.profiles.active=local \
  && rm -rf /tmp/*
 # data/ has the jobs of the peer and its key, which is its identity. Keep this volume.
 VOLUME /grapevine/data

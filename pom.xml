@@ -285,6 +285,30 @@
       </build>
     </profile>
     <profile>
+      <!-- With the profile release, the phase deploy signs the libraries and publishes them on Maven Central. Use it through .ci/release,
+           which selects the modules and adds url, scm and developers to this file. -->
+      <id>central</id>
+      <build>
+        <plugins>
+          <plugin>
+            <!-- This signer needs no keyring. It reads the environment variables MAVEN_GPG_KEY and MAVEN_GPG_PASSPHRASE. -->
+            <artifactId>maven-gpg-plugin</artifactId><version>3.2.8</version>
+            <configuration><signer>bc</signer></configuration>
+            <executions><execution><goals><goal>sign</goal></goals></execution></executions>
+          </plugin>
+          <plugin>
+            <groupId>org.sonatype.central</groupId><artifactId>central-publishing-maven-plugin</artifactId><version>0.12.0</version>
+            <extensions>true</extensions>
+            <configuration>
+              <autoPublish>true</autoPublish>
+              <!-- The service is built only because the dashboard carries it inside its jar. -->
+              <excludeArtifacts><excludeArtifact>grapevine-service</excludeArtifact></excludeArtifacts>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- The adapter for upstream jvm-libp2p, which is not on Maven Central: docs/develop/jvm-libp2p.md -->
       <id>jvm-libp2p</id>
       <modules><module>src/jvm-libp2p</module></modules>

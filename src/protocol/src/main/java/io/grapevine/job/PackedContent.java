@@ -69,7 +69,7 @@ public final class PackedContent {
   /**
    * Packs a content with as much of it as fits into so many bytes.
    *
-   * @throws UncheckedIOException if one of its blobs cannot be read
+   * @throws java.io.UncheckedIOException if one of its blobs cannot be read
    */
   public static byte[] pack(Content content, int maxSize) {
     return pack(
