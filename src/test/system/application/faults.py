@@ -19,7 +19,7 @@ from support.waiting import until
 ROUND_SECONDS = 120
 NEW_TASKS = {
     'lang: str = "eng")': 'lang: str = "eng", title: str = "")',
-    "read_page.job(page, lang)": "read_page.job(page, lang, title)",
+    "page, lang)": "page, lang, title)",
     "lang: str)": 'lang: str, title: str = "")',
     "    picture = ": '    print("This page is from", title)\n    picture = ',
 }

@@ -1,8 +1,10 @@
 """Runs docs/examples/searchable-pdf from the wheels of a release, on bad machines.
 
 Users convert documents for --seconds, while links are cut, workers are killed and replaced, a worker's disk fills, the
-tasks get a new parameter, and the database restarts. Each document must have the same text as from a direct call. At the end
-no unfinished job, process or temporary file may be left, and memory must not have kept growing.
+tasks get a new parameter, and the database restarts. Then the requesters' disks fill, and at last a worker fails every job.
+
+Each document must have the same text as from a direct call, and a file that all pages share must not be sent for each one.
+At the end no unfinished job, process or temporary file may be left, and memory must not have kept growing.
 
 The folder with the logs and with jobs.json is kept after a failure.
 """
@@ -20,7 +22,7 @@ from pathlib import Path
 
 import pytest
 
-from application import picture, remains, users
+from application import isolated_faults, picture, remains, shared_file, users
 from application.deployment import Deployment, host_of
 from application.faults import Faults
 from nat import lab
@@ -64,6 +66,8 @@ def install(release, folder):
 
 def scenario(seed, seconds):
     os.umask(0o022)
+    shared_file.add(seed)
+    isolated_faults.make_breakable()
     deployment, documents, over = Deployment(), [], threading.Event()
     deployment.start()
     hosts, lasting = deployment.hosts, [*deployment.sites, deployment.near]
@@ -89,7 +93,10 @@ def scenario(seed, seconds):
     over.set()
     for thread in using:
         thread.join()
-    guarded(lambda: documents.append(users.convert(deployment.sites, Path("scans/0.pdf"))))
+    if not errors:
+        guarded(isolated_faults.fill_disks_of_requesters, deployment, documents)
+    if not errors:
+        guarded(isolated_faults.break_worker, deployment, documents, faults.seconds / 15)
 
     roots = deployment.sites[0].call("jobs?limit=10")["items"]  # A document that has failed is among these.
     jobs = [job for root in {it.job for it in documents} | {it["id"] for it in roots} for job in deployment.tree(root)]
@@ -97,6 +104,7 @@ def scenario(seed, seconds):
     if errors:
         raise errors[0]
     problems = [*judge_documents(deployment, documents), *judge_jobs(deployment, documents, jobs, faults)]
+    problems += shared_file.judge(deployment.workers, documents)
     problems += leftovers("while the peers are idle", hosts, idle)
     problems += remains.growth(halfway, remains.memory(lasting))
     problems += [f"{host.name} has ended by itself" for host in hosts if host.process.poll() is not None]

@@ -14,6 +14,13 @@ SECONDS_BETWEEN_UPLOADS = 8  # of all users together; a slow machine gets fewer,
 BOUNDARY = "the-scan-of-a-user"
 
 
+class Upload(NamedTuple):
+    job: str
+    scan: Path
+    began: float
+    page: bytes
+
+
 class Document(NamedTuple):
     job: str
     scan: str
@@ -27,15 +34,28 @@ def use(sites, seed, number, documents, over):
     due = time.time() + number * SECONDS_BETWEEN_UPLOADS
     while not over.wait(due - time.time()):
         due = time.time() + USERS * SECONDS_BETWEEN_UPLOADS
-        documents.append(convert(sites, dice.choice(sorted(Path("scans").iterdir()))))
+        documents.append(convert(sites, dice.choice(scans())))
+
+
+def scans():
+    """Lists the scans from the shortest to the longest."""
+    return sorted(Path("scans").iterdir())
 
 
 def convert(sites, scan):
+    return download(sites, upload(sites, scan))
+
+
+def upload(sites, scan):
     head = f'--{BOUNDARY}\r\nContent-Disposition: form-data; name="pdf"; filename="{scan.name}"\r\n\r\n'
     form = head.encode() + scan.read_bytes() + f"\r\n--{BOUNDARY}--\r\n".encode()
     began = time.time()
     url, page = browse(sites, "/documents", form, {"Content-Type": f"multipart/form-data; boundary={BOUNDARY}"})
-    job = url.rpartition("/")[2]
+    return Upload(url.rpartition("/")[2], scan, began, page)
+
+
+def download(sites, uploaded):
+    job, scan, began, page = uploaded
     while b'http-equiv="refresh"' in page and time.time() < began + PATIENCE:
         time.sleep(1)
         _, page = browse(sites, f"/documents/{job}")
