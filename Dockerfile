@@ -52,7 +52,7 @@ EXPOSE 8080 4001
 # Liveness, not readiness: an orchestrator must not replace a healthy peer that is starting or stopping.
 HEALTHCHECK --interval=15s --timeout=10s --start-period=60s --retries=3 CMD ["/grapevine/probe", "/actuator/health/liveness"]
 # No shell, so Java is process 1 and gets the signals. Put further options into JAVA_TOOL_OPTIONS. The JVM exits when it is out of memory.
-# Beside its heap it needs up to 300 MB, which 55 % leaves from a limit of 768 MB on. Without trimming, glibc keeps what Java has freed.
+# Beside its heap it needs up to 330 MB, which 55 % leaves from a limit of 768 MB on. Without trimming, glibc keeps what Java has freed.
 # New objects would get a third of the heap, which full queues need. The options of the compilers shorten the warm-up.
 ENTRYPOINT ["java", "-XX:MaxRAMPercentage=55", "-XX:MaxNewSize=96m", "-XX:TrimNativeHeapInterval=5000", "-XX:+ExitOnOutOfMemoryError", \
             "-XX:Tier3DelayOn=1", "-XX:Tier3DelayOff=0", "-XX:FreqInlineSize=100", "-XX:InlineSmallCode=1000", "-XX:MaxInlineLevel=6", \

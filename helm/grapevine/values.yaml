@@ -99,7 +99,7 @@ configuration: {}
 
 # Values of all pods. The requester and each pool can override them: maps are merged, and lists are replaced.
 podDefaults:
-  # The heap is 55 % of the limit, and the rest of Java needs up to 300 MB. So the limit must be at least 768Mi.
+  # The heap is 55 % of the limit, and the rest of Java needs up to 330 MB. So the limit must be at least 768Mi.
   resources:
     requests:
       cpu: 250m

@@ -617,7 +617,7 @@ class HelmChartTest {
     int heapPercent = Integer.parseInt(first("MaxRAMPercentage=(\\d+)", "Dockerfile"));
 
     // What values.yaml promises for the smallest limit.
-    assertThat(768 * (100 - heapPercent) / 100).isGreaterThanOrEqualTo(300);
+    assertThat(768 * (100 - heapPercent) / 100).isGreaterThanOrEqualTo(330);
   }
 
   @Test
