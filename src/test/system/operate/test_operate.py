@@ -240,6 +240,8 @@ def start_with_other_settings(first):
     first.run('''echo 127.0.0.1 db | sudo tee -a /etc/hosts; sudo ip addr add 100.101.102.104/32 dev lo
                  sudo -u postgres psql -c "CREATE USER grapevine PASSWORD 'secret'" -c "CREATE DATABASE grapevine OWNER grapevine"''')
     first.start(block("maintenance", "jdbc:postgresql").replace("…", "secret"))()
+    query = shlex.quote(block("monitoring", "job_overview"))
+    first.do(f"psql postgresql://grapevine:secret@db/grapevine -c {query}", "worker_name")
     first.start(block("network", "network.listen"), "ready as peer.*100.101.102.104")()
     first.start(block("sizing", "java"))()
     first.start(block("network", "network.announce"), "ready as peer.*203.0.113.7")()
