@@ -267,7 +267,6 @@ class ProtocolVectorsTest {
 
   /** A payload with a file of 100 000 zeros, and a request for all but its first 1 000 bytes. */
   private void files() throws IOException {
-
     Content payload =
         Content.of(
             Content.JSON,
