@@ -2878,7 +2878,7 @@ components:
             its machine. Absent in lists, and for any other failure.
         stackTrace:
           type: string
-          description: The latest stack trace of that part. Absent if it has none.
+          description: The latest stack trace of that part from its last worker. Absent if there is none.
       required: [code, detail, retryable]
 
     Fault:

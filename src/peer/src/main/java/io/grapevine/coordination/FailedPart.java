@@ -57,9 +57,10 @@ public record FailedPart(Job job, String name) {
                 : " on " + names.lookUp(worker).orElseGet(() -> names.label(worker)));
   }
 
-  /** That of its latest attempt that has one. */
+  /** The latest one from the worker that {@link #describe} names. */
   public Optional<String> stackTrace() {
     return job.attempts().reversed().stream()
+        .filter(attempt -> Objects.equals(attempt.worker(), job.worker()))
         .map(Job.Attempt::stackTrace)
         .filter(Objects::nonNull)
         .findFirst();

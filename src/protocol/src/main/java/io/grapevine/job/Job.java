@@ -5,6 +5,7 @@ import io.grapevine.job.selection.ScoredBid;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -91,13 +92,7 @@ public record Job(
    */
   public Optional<String> error() {
     Failure failure = outcome == null ? null : outcome.failure();
-    Optional<String> ofAttempt =
-        lastFailedAttempt()
-            .map(
-                it ->
-                    it.end() == AttemptEnd.WORK_FAILED || it.end() == AttemptEnd.TIMED_OUT
-                        ? it.detail()
-                        : "The attempt ended as " + it.end() + ".");
+    Optional<String> ofAttempt = lastFailedAttempt().map(Job::errorOf);
     Optional<String> error =
         outcome == null
                 || (failure != null
@@ -106,6 +101,16 @@ public record Job(
             ? ofAttempt
             : Optional.ofNullable(failure).map(Failure::detail);
     return error.map(Job::headline);
+  }
+
+  private static String errorOf(Attempt begun) {
+    return switch (Objects.requireNonNull(begun.end())) {
+      case WORK_FAILED, TIMED_OUT -> begun.detail();
+      // A worker that has restarted declines to continue an attempt.
+      case DECLINED, CONNECTION_LOST, HEARTBEATS_MISSED ->
+          "The worker was lost while it ran the job.";
+      default -> "The attempt ended as " + begun.end() + ".";
+    };
   }
 
   /** The first line of a text, or the last one of a Python traceback. */
