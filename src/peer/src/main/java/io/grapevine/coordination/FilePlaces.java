@@ -16,12 +16,15 @@ import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
+import tools.jackson.core.TokenStreamContext;
 
 /** Brings the files of a value and their places in its JSON together. */
 public final class FilePlaces {
@@ -91,11 +94,10 @@ public final class FilePlaces {
     char[] buffer = new char[1_024];
     long copied = 0;
     try (JsonParser parser = JsonText.parser(value.bytes(), UTF_8)) {
-      while (value.isJson() && !places.isEmpty() && parser.nextToken() != null) {
-        String text =
-            parser.hasToken(JsonToken.VALUE_NULL)
-                ? places.remove(parser.streamReadContext().pathAsPointer().toString())
-                : null;
+      Deque<String> containers = new ArrayDeque<>();
+      while (value.isJson() && !places.isEmpty() && skipToNull(parser, containers)) {
+        String text = places.remove(placeIn(parser.streamReadContext(), containers));
+
         if (text != null) {
           for (long start = parser.currentTokenLocation().getCharOffset(); copied < start; ) {
             int count = source.read(buffer, 0, (int) Math.min(buffer.length, start - copied));
@@ -115,5 +117,38 @@ public final class FilePlaces {
     }
     source.transferTo(target);
     target.flush();
+  }
+
+  /**
+   * Advances to the next null, and returns whether there is one. It skips what is too deep to be a
+   * place, since a hostile body could have millions of nulls with a pointer of megabytes each.
+   *
+   * @param containers the places of the open objects and arrays, the innermost first
+   */
+  private static boolean skipToNull(JsonParser parser, Deque<String> containers) {
+    JsonToken token;
+    while ((token = parser.nextToken()) != null && token != JsonToken.VALUE_NULL) {
+      if (token.isStructEnd()) {
+        containers.pop();
+      } else if (token.isStructStart()) {
+        String place = placeIn(parser.streamReadContext().getParent(), containers);
+        if (place.length() < FileEntry.MAX_PLACE_LENGTH) {
+          containers.push(place);
+        } else {
+          parser.skipChildren();
+        }
+      }
+    }
+    return token != null;
+  }
+
+  /** The place of the current value in the innermost container. */
+  private static String placeIn(TokenStreamContext innermost, Deque<String> containers) {
+    if (innermost.inRoot()) {
+      return "";
+    }
+    return innermost.inArray()
+        ? containers.element() + "/" + innermost.getCurrentIndex()
+        : containers.element() + FileEntry.placeOf(innermost.currentName());
   }
 }

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import io.grapevine.job.Content;
 import io.grapevine.job.FileList;
 import io.grapevine.job.data.JsonText;
+import io.grapevine.libp2p.fuzz.Cost;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -57,6 +58,25 @@ class FilePlacesTest {
   void fileWithoutANullOfItsOwnIsRefused(String json, String places) {
     Content value = value(json, places.split(" "));
     assertThatIllegalArgumentException().isThrownBy(() -> FilePlaces.check(value));
+  }
+
+  @Test
+  void placeIsFoundAtAnyDepthAndUpToTheLongestPointer() throws IOException {
+    String name = "n".repeat(998);
+    FilePlaces.check(value("{'%s':{'':null}}".formatted(name), "/" + name + "/"));
+    FilePlaces.check(value("[[],{'~':[{},1,null]},[[null]],null]", "/1/~0/2", "/2/0/0", "/3"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 50000", "450, 1"})
+  void nullCostsLittleBelowLongNamesAndInDeepNesting(int depth, int nameLength) throws Exception {
+    int nulls = 1_000;
+    String opening = ("{'" + "n".repeat(nameLength) + "':").repeat(depth);
+    Content value =
+        value(
+            "[%s[%s0]%s,null]".formatted(opening, "null,".repeat(nulls), "}".repeat(depth)), "/1");
+
+    assertThat(Cost.allocatedBy(() -> FilePlaces.check(value))).isLessThan(nulls * 4_000L);
   }
 
   /** Each file has its place as its content. */

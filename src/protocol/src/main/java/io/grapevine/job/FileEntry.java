@@ -17,7 +17,9 @@ public record FileEntry(String place, String name, String mediaType, Blob blob) 
   /** The name of bytes that were no file. */
   public static final String NAMELESS = "bytes";
 
-  private static final int MAX_PLACE_LENGTH = 1_000;
+  /** The most characters of a place. */
+  public static final int MAX_PLACE_LENGTH = 1_000;
+
   private static final int MAX_NAME_BYTES = 200;
   private static final Pattern UNSAFE = Pattern.compile("[\\p{Cc}\\p{Cs}<>:\"|?*]");
   private static final Pattern MEDIA_TYPE = Pattern.compile("[!-~][ -~]{0,254}");

@@ -36,6 +36,14 @@ public final class Cost {
     void run() throws Exception;
   }
 
+  /** The bytes that a decoding allocates, once a first run has loaded its classes. */
+  public static long allocatedBy(Decoding decoding) throws Exception {
+    decoding.run();
+    long before = THREADS.getCurrentThreadAllocatedBytes();
+    decoding.run();
+    return THREADS.getCurrentThreadAllocatedBytes() - before;
+  }
+
   /** Decodes within the bounds; runs it again if it was not. */
   public static void bounded(int inputBytes, Decoding decoding) throws Exception {
     bounded(inputBytes, 0, decoding);

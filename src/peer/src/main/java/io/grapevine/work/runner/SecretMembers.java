@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import tools.jackson.core.JsonParser;
-import tools.jackson.core.JsonPointer;
 import tools.jackson.core.JsonToken;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.MappingIterator;
@@ -54,14 +53,17 @@ final class SecretMembers {
   static List<PayloadError> placeholders(Content payload, Set<String> members) {
     List<PayloadError> errors = new ArrayList<>();
     try (JsonParser parser = JsonMapper.shared().createParser(payload.bytes().stream())) {
+      boolean isInSecret = false;
       while (parser.nextToken() != null && errors.size() < JsonSchema.MAX_ERRORS) {
-        JsonPointer place = parser.streamReadContext().pathAsPointer();
-        if (parser.hasToken(JsonToken.VALUE_STRING)
-            && members.stream().anyMatch(place::matchesProperty)
+        if (parser.hasToken(JsonToken.PROPERTY_NAME)
+            && parser.streamReadContext().getNestingDepth() == 1) {
+          isInSecret = members.contains(parser.currentName());
+        } else if (isInSecret
+            && parser.hasToken(JsonToken.VALUE_STRING)
             && parser.getString().equals(HIDDEN)) {
           errors.add(
               new PayloadError(
-                  place.toString(),
+                  parser.streamReadContext().pathAsPointer().toString(),
                   "is ***, which only hides a secret in answers; send the secret itself"));
         }
       }
