@@ -12,6 +12,7 @@ import io.grapevine.network.membership.MemberFuzz;
 import io.grapevine.network.wire.CodecFuzz;
 import io.grapevine.rest.jobs.BodyFuzz;
 import io.grapevine.storage.jobs.EventFuzz;
+import io.grapevine.work.http.FileFuzz;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -47,6 +48,7 @@ final class FuzzTargets {
     targets.addAll(LedgerFuzz.targets());
     targets.addAll(JobFuzz.targets());
     targets.addAll(BodyFuzz.targets());
+    targets.addAll(FileFuzz.targets());
     targets.add(new EventFuzz());
     targets.add(MemberFuzz.target());
     return List.copyOf(targets);

@@ -132,8 +132,9 @@ public final class FormReader {
   private static ContentDisposition parseDisposition(String header) {
     try {
       return ContentDisposition.parse(header);
-    } catch (IndexOutOfBoundsException unclosedQuote) {
-      throw new IllegalArgumentException("a Content-Disposition is malformed", unclosedQuote);
+    } catch (IllegalArgumentException | IndexOutOfBoundsException malformed) {
+      // Spring throws the latter for an unclosed quote.
+      throw new IllegalArgumentException("a Content-Disposition is malformed", malformed);
     }
   }
 

@@ -61,7 +61,12 @@ final class FormWriter {
         .flatMap(
             field -> {
               String name =
-                  field.getKey().replace("\"", "%22").replace("\r", "%0D").replace("\n", "%0A");
+                  field
+                      .getKey()
+                      .replace("\\", "\\\\")
+                      .replace("\"", "%22")
+                      .replace("\r", "%0D")
+                      .replace("\n", "%0A");
               JsonNode values = field.getValue();
               return (values.isArray() ? values.valueStream() : Stream.of(values))
                   .flatMap(
