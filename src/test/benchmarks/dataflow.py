@@ -5,27 +5,21 @@
     pipeline  a file is split into twenty parts, which are changed and joined again
 
 One worker with two slots does next to nothing with the files. It is behind the same proxy as in distance.py, so this
-needs root, iproute2 and the Python client. TaskVine is conda-forge's ndcctools, in the environment that runs this
-script. It uses TLS and brings each output home, but has no durable queue.
+needs root, iproute2, the Python client, and conda-forge's ndcctools for TaskVine.
 """
 
 import argparse
 import collections
 import contextlib
-import functools
 import json
-import multiprocessing
 import os
-import subprocess
-import sys
 import tempfile
 import time
-from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 
 import figures
+import vine_manager
 from distance import MB, isolated_link, start_peers
-from makespan import Program
 from support.links import MBIT
 
 READERS, PARTS, SLOTS = 40, 20, 2
@@ -69,60 +63,29 @@ def join(parts: list[Path]) -> Path:
 """
 
 
-def start_grapevine(link, stack, _):
+def start_grapevine(link, stack):
     client = start_peers(link, stack, TASKS)
     return lambda scenario, file: client.submit(scenario, file).result(600)
 
 
-class TaskVine:
-    """The manager. It needs a process of its own, because it holds Python's lock and would stop the proxy."""
+def start_taskvine(link, stack):
+    run_stages = vine_manager.start(link, stack)
 
-    @classmethod
-    def start(cls, port, folder):
-        from ndcctools import taskvine
-
-        os.chdir(folder)
-        certify = "openssl req -new -x509 -noenc -subj /CN=manager -keyout tls.key -out tls.crt"
-        subprocess.run(certify.split(), check=True, capture_output=True)
-        cls.library, cls.manager = taskvine, taskvine.Manager(port, ssl=("tls.key", "tls.crt"))
-
-    @classmethod
-    def run(cls, scenario, file):
-        parts = [f"part{number:02}" for number in range(PARTS)]
-        loud = [f"{part}.loud" for part in parts]
+    def run(scenario, file):
         if scenario == "shared":
             commands = [(f"wc -l <{file.name}", [file.name], [])] * READERS
-            return list(map(int, cls.run_stages(file.parent, commands)))
-        cls.run_stages(
+            return list(map(int, run_stages(file.parent, SLOTS, commands)))
+        parts = [f"part{number:02}" for number in range(PARTS)]
+        run_stages(
             file.parent,
+            SLOTS,
             [(f"split -d -n{PARTS} {file.name} part", [file.name], parts)],
             [(f"tr a-z A-Z <{part} >{part}.loud", [part], [f"{part}.loud"]) for part in parts],
-            [("cat *.loud >whole", loud, ["whole"])],
+            [("cat *.loud >whole", [f"{part}.loud" for part in parts], ["whole"])],
         )
         return file.with_name("whole")
 
-    @classmethod
-    def run_stages(cls, folder, *stages):
-        """A stage has commands with the names of their inputs and outputs. Returns what the last stage has printed."""
-        declared = functools.cache(lambda name: cls.manager.declare_file(str(folder / name), cache="workflow"))
-        for stage in stages:
-            for command, inputs, outputs in stage:
-                task = cls.library.Task(command, cores=1)
-                for name in inputs:
-                    task.add_input(declared(name), name)
-                for name in outputs:
-                    task.add_output(declared(name), name)
-                cls.manager.submit(task)
-            printed = [cls.manager.wait(600).output for _ in stage]
-        return printed
-
-
-def start_taskvine(link, stack, folder):
-    manager = stack.enter_context(ProcessPoolExecutor(1, multiprocessing.get_context("spawn")))
-    manager.submit(TaskVine.start, link.port, folder).result()
-    worker = [Path(sys.executable).with_name("vine_worker"), "--ssl", f"--cores={SLOTS}", "--workspace=space"]
-    stack.enter_context(Program("ip", "netns", "exec", link.namespace, *worker, "127.0.0.1", link.port))
-    return lambda scenario, file: manager.submit(TaskVine.run, scenario, file).result()
+    return run
 
 
 SYSTEMS = {"Grapevine": start_grapevine, "TaskVine": start_taskvine}
@@ -155,9 +118,9 @@ def main():
     results = collections.defaultdict(dict)
     figures.print_header("Scenario", "System", "Time, s", "Down, MB", "Up, MB")
     for system in options.systems:
-        with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as stack:
+        with contextlib.ExitStack() as stack:
             link = isolated_link(stack)
-            run = SYSTEMS[system](link, stack, folder)
+            run = SYSTEMS[system](link, stack)
             for scenario in options.only:
                 measure(run, scenario, 1000)  # The worker has joined once this is done.
                 link.down.configure(down, round_trip / 2)

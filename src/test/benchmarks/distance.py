@@ -10,7 +10,7 @@
 
 The requester and the Python worker are real processes, but a job only sleeps, and the link is a proxy without packet
 loss. A network namespace keeps the worker from bypassing the proxy, so this needs root and iproute2. It also needs the
-Python client from src/python, and rabbitmq-server for Celery.
+Python client from src/python, rabbitmq-server for Celery, and conda-forge's ndcctools for TaskVine.
 """
 
 import argparse
@@ -27,6 +27,7 @@ from typing import NamedTuple
 from grapevine import Client
 
 import figures
+import vine_manager
 from makespan import Celery, PrefetchingCelery, Program
 from support import http
 from support.links import MBIT, Link
@@ -154,6 +155,23 @@ def start_celery(multiplier, link, stack):
     return run
 
 
+def start_taskvine(link, stack):
+    """Like start_grapevine. Each job is a shell command, whose payload and result are files."""
+    run_stages = vine_manager.start(link, stack)
+
+    def run(name, payloads):
+        scenario, numbers = SCENARIOS[name], range(len(payloads))
+        work = "echo" if payloads == [b"ping"] else f"sleep {scenario.seconds}; head -c {scenario.result} /dev/urandom"
+        with tempfile.TemporaryDirectory() as folder:
+            for number, payload in enumerate(payloads):
+                Path(folder, f"in{number}").write_bytes(payload)
+            commands = [(f"{work} >out{number}", [f"in{number}"], [f"out{number}"]) for number in numbers]
+            run_stages(Path(folder), scenario.slots, commands)
+            return [Path(folder, f"out{number}").read_bytes() for number in numbers]
+
+    return run
+
+
 SYSTEMS = {
     "gossip": ("Grapevine", start_grapevine),
     "celery": (Celery.title, functools.partial(start_celery, Celery.prefetch_multiplier)),
@@ -161,6 +179,7 @@ SYSTEMS = {
         PrefetchingCelery.title,
         functools.partial(start_celery, PrefetchingCelery.prefetch_multiplier),
     ),
+    "taskvine": ("TaskVine", start_taskvine),
 }
 
 
