@@ -97,7 +97,6 @@ public final class FilePlaces {
       Deque<String> containers = new ArrayDeque<>();
       while (value.isJson() && !places.isEmpty() && skipToNull(parser, containers)) {
         String text = places.remove(placeIn(parser.streamReadContext(), containers));
-
         if (text != null) {
           for (long start = parser.currentTokenLocation().getCharOffset(); copied < start; ) {
             int count = source.read(buffer, 0, (int) Math.min(buffer.length, start - copied));

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.data.Bytes;
+import io.grapevine.work.WorkFailedException;
 import java.util.Iterator;
 import java.util.UUID;
 import java.util.function.Supplier;
@@ -15,6 +16,11 @@ import tools.jackson.databind.JsonNode;
 
 /** Writes a payload as the form that a {@link FormReader} would turn into it. */
 final class FormWriter {
+  /**
+   * Each value of a field repeats its name, so a small payload could become a form of gigabytes.
+   */
+  private static final int MAX_HEADER_BYTES = 32 << 20;
+
   private final Content value;
   private final String boundary = UUID.randomUUID().toString();
 
@@ -55,26 +61,29 @@ final class FormWriter {
   }
 
   private Stream<Bytes> fields(JsonNode object) {
+    long headerBytes =
+        object
+            .propertyStream()
+            .mapToLong(it -> header(it.getKey(), "").size() * Math.max(1, it.getValue().size()))
+            .sum();
+    if (headerBytes > MAX_HEADER_BYTES) {
+      throw WorkFailedException.badInput(
+          "the headers of this form would exceed 32 MiB; send JSON instead");
+    }
     Iterator<FileEntry> files = value.files().iterator();
-    return object
-        .propertyStream()
+    return object.propertyStream().flatMap(it -> field(it.getKey(), it.getValue(), files));
+  }
+
+  private Stream<Bytes> field(String key, JsonNode values, Iterator<FileEntry> files) {
+    String name =
+        key.replace("\\", "\\\\").replace("\"", "%22").replace("\r", "%0D").replace("\n", "%0A");
+    Bytes header = header(name, "");
+    return (values.isArray() ? values.valueStream() : Stream.of(values))
         .flatMap(
-            field -> {
-              String name =
-                  field
-                      .getKey()
-                      .replace("\\", "\\\\")
-                      .replace("\"", "%22")
-                      .replace("\r", "%0D")
-                      .replace("\n", "%0A");
-              JsonNode values = field.getValue();
-              return (values.isArray() ? values.valueStream() : Stream.of(values))
-                  .flatMap(
-                      one ->
-                          one.isNull() && files.hasNext()
-                              ? part(name, files.next())
-                              : part(name, "", text(one.asString(""))));
-            });
+            one ->
+                one.isNull() && files.hasNext()
+                    ? part(name, files.next())
+                    : Stream.of(header, text(one.asString("") + "\r\n")));
   }
 
   private Stream<Bytes> part(String name, FileEntry file) {
@@ -85,12 +94,13 @@ final class FormWriter {
   }
 
   private Stream<Bytes> part(String name, String restOfHeaders, Bytes content) {
-    return Stream.of(
-        text(
-            "--%s\r\nContent-Disposition: form-data; name=\"%s\"%s\r\n\r\n"
-                .formatted(boundary, name, restOfHeaders)),
-        content,
-        text("\r\n"));
+    return Stream.of(header(name, restOfHeaders), content, text("\r\n"));
+  }
+
+  private Bytes header(String name, String rest) {
+    return text(
+        "--%s\r\nContent-Disposition: form-data; name=\"%s\"%s\r\n\r\n"
+            .formatted(boundary, name, rest));
   }
 
   private static Bytes text(String text) {

@@ -12,6 +12,7 @@ import io.grapevine.job.FileList;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.PackedContent;
 import io.grapevine.job.data.Blob;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.fuzz.Claims;
 import io.grapevine.libp2p.fuzz.DecoderFuzz;
 import io.grapevine.libp2p.fuzz.FuzzTarget;
@@ -93,10 +94,13 @@ public final class FileFuzz {
           value.files().stream()
               .allMatch(file -> 3 * file.place().length() <= FileEntry.MAX_PLACE_LENGTH);
       if (FormWriter.isNeededFor(value) && value.isJson() && fitsEscaped) {
-        Claims.equal(
-            value.files().size(), passedOn(value, scope).files().size(), "the bytes of the files");
+        Claims.equal(digests(value), digests(passedOn(value, scope)), "the files");
       }
     }
+  }
+
+  private static List<Digest> digests(Content value) {
+    return value.files().stream().map(file -> file.blob().digest()).toList();
   }
 
   /** What an endpoint gets of this payload. */
