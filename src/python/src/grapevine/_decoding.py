@@ -127,7 +127,8 @@ class Decoder:
 
     def _fit(self, value: Any, schemas: list[Any], name: str, files: set[Path]) -> Any:
         """Gives uploads and fields the form that one of the schemas wants, before any validator sees them."""
-        options = list(self._alternatives(schemas))
+        # The alternatives of a recursive union would otherwise double at each level.
+        options = list({id(it): it for it in self._alternatives(schemas)}.values())
         formats = {it.get("format") for it in options}
         if isinstance(value, Field):
             value = _value_of(value, {it.get("type") for it in options})
@@ -138,6 +139,7 @@ class Decoder:
             return value.read() if is_bytes else value.file
         if isinstance(value, str) and formats & _PATHS:
             raise _named_file(name)
+        name = name[:200]  # It is copied for each member, and the sender has chosen its keys.
         if isinstance(value, dict):
             return {
                 key: self._fit(it, _members(options, key), f"{name}.{key}", files)

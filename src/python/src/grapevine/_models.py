@@ -92,7 +92,7 @@ def require_same(sent: Any, arrived: Any, name: str) -> None:
                     f"{name}: the field {key} of a {type(sent).__name__} would be lost or changed"
                 )
         elif key in after:
-            require_same(member, after[key], f"{name}.{key}")
+            require_same(member, after[key], f"{name[:200]}.{key}")
 
 
 def _class_of(value: Any) -> type:
