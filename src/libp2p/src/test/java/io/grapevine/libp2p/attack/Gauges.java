@@ -1,6 +1,7 @@
 package io.grapevine.libp2p.attack;
 
 import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryType;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -10,10 +11,16 @@ final class Gauges {
 
   private Gauges() {}
 
-  /** Bytes of live objects: what is used right after a collection. */
+  /**
+   * Bytes of live objects, as the collector has counted them. The heap that is used when this
+   * thread runs again also has the garbage that a flood has caused in between.
+   */
   static long liveHeap() {
     System.gc();
-    return usedHeap();
+    return ManagementFactory.getMemoryPoolMXBeans().stream()
+        .filter(pool -> pool.getType() == MemoryType.HEAP)
+        .mapToLong(pool -> pool.getCollectionUsage().getUsed())
+        .sum();
   }
 
   /** Bytes of live objects and garbage. */
