@@ -5,6 +5,7 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.postgresql.ds.PGSimpleDataSource;
 
 /** One PostgreSQL server for all tests of this JVM; each test gets a database of its own. */
 public final class TestPostgres {
@@ -19,7 +20,10 @@ public final class TestPostgres {
   public static String freshUrl() {
     PostgresServer server = server();
     String name = "test" + DATABASES.incrementAndGet();
-    try (Connection connection = DriverManager.getConnection(server.url("postgres"));
+    // This loads the driver. DriverManager looks for drivers only once, in whichever test is first.
+    PGSimpleDataSource source = new PGSimpleDataSource();
+    source.setUrl(server.url("postgres"));
+    try (Connection connection = source.getConnection();
         Statement statement = connection.createStatement()) {
       statement.execute("CREATE DATABASE " + name);
     } catch (SQLException failed) {
