@@ -468,7 +468,7 @@ class PageIT extends PageFixture {
 
     browser.see("Succeeded after");
     browser.see("\"hello\": \"world\"");
-    browser.click("Log out");
+    browser.reloadBy("Log out");
     browser.see("grapevine open");
   }
 
@@ -487,7 +487,7 @@ class PageIT extends PageFixture {
     browser.see("New job");
     assertThat(browser.script("return JSON.stringify(localStorage)")).doesNotContain(KEY);
     assertThat(browser.text()).doesNotContain("Add a machine");
-    browser.click("Log out");
+    browser.reloadBy("Log out");
     browser.see("grapevine open");
   }
 
@@ -499,7 +499,7 @@ class PageIT extends PageFixture {
     assertThat(browser.address()).isEqualTo(page("garage-pc") + "#/");
     assertThat(link + browser.script("return JSON.stringify(localStorage)"))
         .doesNotContain(administratorKey());
-    browser.click("Log out");
+    browser.reloadBy("Log out");
     browser.see("grapevine open");
 
     browser.open(link);

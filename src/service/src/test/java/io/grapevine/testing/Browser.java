@@ -32,6 +32,7 @@ import org.openqa.selenium.logging.LogType;
 /** A headless Chromium, used as a person uses it: by what is seen, and by keys. */
 public final class Browser implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final int MAX_RELOADS = 20;
 
   /**
    * The same engine without the browser around it needs half the processor time. Debian's script of
@@ -117,21 +118,42 @@ public final class Browser implements AutoCloseable {
         .findFirst();
   }
 
-  /**
-   * Goes to an address. Chromium drops its requests when an interface of the machine changes, as
-   * other tests make them do, and a page that lacks a script then stays empty.
-   */
+  /** Goes to an address. */
   public void open(String address) {
-    readConsole();
-    driver.get(address);
-    while (readConsole().stream().anyMatch(line -> line.contains("ERR_NETWORK_CHANGED"))) {
-      reload();
-    }
+    load(() -> driver.get(address));
   }
 
   /** Reads the page again. */
   public void reload() {
-    driver.navigate().refresh();
+    load(driver.navigate()::refresh);
+  }
+
+  /** Clicks a button that makes the page load itself again, and waits until it has. */
+  public void reloadBy(String button) {
+    load(
+        () -> {
+          String before = script("return performance.timeOrigin");
+          click(button);
+          awaitPage(button).until(() -> !script("return performance.timeOrigin").equals(before));
+        });
+  }
+
+  /**
+   * Chromium drops its requests when an address of the machine changes, as it does when a container
+   * starts or stops. The page may then stay empty, so it is loaded again.
+   */
+  private void load(Runnable navigation) {
+    readConsole();
+    navigation.run();
+    for (int reloads = 0; isIncomplete(); reloads++) {
+      assertThat(reloads).as("reloads of %s", address()).isLessThan(MAX_RELOADS);
+      driver.navigate().refresh();
+    }
+  }
+
+  private boolean isIncomplete() {
+    return readConsole().stream().anyMatch(line -> line.contains("ERR_NETWORK_CHANGED"))
+        || script("return location.protocol").equals("chrome-error:");
   }
 
   /** Goes back in the history. */
