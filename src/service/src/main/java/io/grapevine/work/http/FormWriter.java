@@ -64,7 +64,8 @@ final class FormWriter {
     long headerBytes =
         object
             .propertyStream()
-            .mapToLong(it -> header(it.getKey(), "").size() * Math.max(1, it.getValue().size()))
+            .mapToLong(
+                it -> header(escaped(it.getKey()), "").size() * Math.max(1, it.getValue().size()))
             .sum();
     if (headerBytes > MAX_HEADER_BYTES) {
       throw WorkFailedException.badInput(
@@ -75,8 +76,7 @@ final class FormWriter {
   }
 
   private Stream<Bytes> field(String key, JsonNode values, Iterator<FileEntry> files) {
-    String name =
-        key.replace("\\", "\\\\").replace("\"", "%22").replace("\r", "%0D").replace("\n", "%0A");
+    String name = escaped(key);
     Bytes header = header(name, "");
     return (values.isArray() ? values.valueStream() : Stream.of(values))
         .flatMap(
@@ -84,6 +84,13 @@ final class FormWriter {
                 one.isNull() && files.hasNext()
                     ? part(name, files.next())
                     : Stream.of(header, text(one.asString("") + "\r\n")));
+  }
+
+  private static String escaped(String name) {
+    return name.replace("\\", "\\\\")
+        .replace("\"", "%22")
+        .replace("\r", "%0D")
+        .replace("\n", "%0A");
   }
 
   private Stream<Bytes> part(String name, FileEntry file) {

@@ -15,19 +15,26 @@ import tools.jackson.databind.json.JsonMapper;
 class FormWriterTest {
   @Test
   void fieldWhoseRepeatedNameWouldMakeAHugeFormIsRefused() {
-    assertThatThrownBy(() -> repeatedField(40_000, 1_000))
+    assertThatThrownBy(() -> repeatedField("n".repeat(40_000), 1_000))
+        .isInstanceOf(WorkFailedException.class)
+        .hasMessageContaining("send JSON");
+  }
+
+  @Test
+  void nameOfAFieldCountsAsItIsEscaped() {
+    assertThatThrownBy(() -> repeatedField("\\n".repeat(20_000), 1_000))
         .isInstanceOf(WorkFailedException.class)
         .hasMessageContaining("send JSON");
   }
 
   @Test
   void valuesOfAFieldShareOneHeaderOnTheHeap() throws Exception {
-    assertThat(Cost.allocatedBy(() -> repeatedField(10_000, 1_000).iterator().next()))
+    assertThat(Cost.allocatedBy(() -> repeatedField("n".repeat(10_000), 1_000).iterator().next()))
         .isLessThan(2_000_000);
   }
 
-  private static Stream<Bytes> repeatedField(int nameLength, int values) {
-    String json = "{\"%s\":[%s0]}".formatted("n".repeat(nameLength), "0,".repeat(values - 1));
+  private static Stream<Bytes> repeatedField(String name, int values) {
+    String json = "{\"%s\":[%s0]}".formatted(name, "0,".repeat(values - 1));
     return new FormWriter(Content.of(Content.FIELDS, json.getBytes(UTF_8)))
         .pieces(() -> JsonMapper.shared().readTree(json));
   }
