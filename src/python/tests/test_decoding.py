@@ -1,10 +1,10 @@
+import tracemalloc
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from grapevine import _decoding
 from grapevine._decoding import Decoder
 from grapevine._errors import Mismatch
 
@@ -19,23 +19,20 @@ class Crop:
     of: "Blur | Crop | Path"
 
 
-def test_alternatives_of_a_recursive_union_do_not_double_at_each_level(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    counts, members = [], _decoding._members
-
-    def counted(options: list[Any], key: str) -> list[Any]:
-        counts.append(len(options))
-        return members(options, key)
-
-    monkeypatch.setattr(_decoding, "_members", counted)
+def test_alternatives_of_a_recursive_union_do_not_double_at_each_level() -> None:
+    decoder = Decoder(Blur)
     value: Any = "/etc/passwd"
-    for _ in range(10):
+    for _ in range(16):
         value = {"of": value}
 
-    with pytest.raises(Mismatch, match="never the name"):
-        Decoder(Blur).decode(value, "picture", is_json=True)
-    assert max(counts) == 4  # These are the two classes, and the Path of each.
+    tracemalloc.start()
+    try:
+        with pytest.raises(Mismatch, match="never the name"):
+            decoder.decode(value, "picture", is_json=True)
+        _, peak_bytes = tracemalloc.get_traced_memory()
+    finally:
+        tracemalloc.stop()
+    assert peak_bytes < 500_000
 
 
 def test_long_key_is_cut_before_it_becomes_part_of_the_names_below_it() -> None:

@@ -7,14 +7,13 @@ import static io.grapevine.libp2p.gossip.GossipFixtures.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.sun.management.ThreadMXBean;
+import io.grapevine.libp2p.fuzz.Cost;
 import io.grapevine.libp2p.gossip.config.RpcLimits;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.UnsignedVarint;
 import io.grapevine.libp2p.wire.ProtobufWriter;
 import io.grapevine.testing.Randomised;
 import java.io.ByteArrayInputStream;
-import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -218,7 +217,7 @@ class RpcCodecTest {
   }
 
   @Test
-  void unknownFieldsCostNoHeap() throws MalformedException {
+  void unknownFieldsCostNoHeap() throws Exception {
     ProtobufWriter junk = new ProtobufWriter().string(4, TOPIC);
     for (int field = 10; field < 50_000; field++) {
       junk.varint(field, 1);
@@ -229,14 +228,8 @@ class RpcCodecTest {
             .message(2, junk)
             .message(3, new ProtobufWriter().message(1, junk).message(4, junk))
             .toByteArray();
-    ThreadMXBean threads = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
-    // The first call loads the classes.
-    Rpc _ = RpcDecoder.decode(frame, LIMITS);
 
-    long before = threads.getCurrentThreadAllocatedBytes();
-    Rpc _ = RpcDecoder.decode(frame, LIMITS);
-
-    assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(frame.length);
+    assertThat(Cost.allocatedBy(() -> RpcDecoder.decode(frame, LIMITS))).isLessThan(frame.length);
   }
 
   @Test
