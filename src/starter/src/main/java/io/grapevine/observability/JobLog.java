@@ -2,7 +2,6 @@ package io.grapevine.observability;
 
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.monitoring.CoordinationListener;
-import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Failure;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -66,6 +65,7 @@ public final class JobLog implements CoordinationListener {
     switch (event) {
       case JobEvent.Submitted submitted -> submitted(submitted);
       case JobEvent.Awarded awarded -> job.ifPresent(known -> known.awarded(awarded));
+      case JobEvent.AttemptStarted _ -> job.ifPresent(known -> known.hasStart = true);
       case JobEvent.AttemptEnded ended -> job.ifPresent(known -> known.lastEnd = ended);
       case JobEvent.Concluded concluded -> concluded(concluded);
       case JobEvent.Deferred _, JobEvent.FannedOut _ -> jobs.remove(event.job());
@@ -73,7 +73,6 @@ public final class JobLog implements CoordinationListener {
           JobEvent.Released _,
           JobEvent.OfferAnnounced _,
           JobEvent.BidRefused _,
-          JobEvent.AttemptStarted _,
           JobEvent.ContactChanged _,
           JobEvent.ProgressReported _ -> {}
     }
@@ -195,12 +194,7 @@ public final class JobLog implements CoordinationListener {
    * logged it.
    */
   private static boolean isLoss(Optional<LoggedJob> job, Outcome outcome) {
-    return outcome.status() == JobStatus.FAILED
-        && job.map(known -> known.lastEnd).filter(JobLog::isLoss).isPresent();
-  }
-
-  private static boolean isLoss(JobEvent.AttemptEnded ended) {
-    return ended.end() == AttemptEnd.CONNECTION_LOST || ended.end() == AttemptEnd.HEARTBEATS_MISSED;
+    return outcome.status() == JobStatus.FAILED && job.filter(LoggedJob::hasLostWorker).isPresent();
   }
 
   private static String reason(@Nullable Failure failure) {
@@ -241,6 +235,9 @@ public final class JobLog implements CoordinationListener {
     private JobEvent.@Nullable AttemptEnded lastEnd;
     private @Nullable PeerId worker;
 
+    /** Whether the latest attempt has started. */
+    private boolean hasStart;
+
     LoggedJob(Instant submittedAt, JobKind kind) {
       this.submittedAt = submittedAt;
       this.kind = kind;
@@ -260,7 +257,8 @@ public final class JobLog implements CoordinationListener {
 
     void awarded(JobEvent.Awarded award) {
       if (lastEnd != null) {
-        LOG.atLevel(isFault(lastEnd.end()) ? Level.WARN : Level.DEBUG)
+        // It is normal for a worker to decline or return a job that it has not started.
+        LOG.atLevel(lastEnd.end().rulesOutStart(hasStart) ? Level.DEBUG : Level.WARN)
             .addKeyValue("job", award.job())
             .addKeyValue("end", lastEnd.end())
             .log(
@@ -273,14 +271,17 @@ public final class JobLog implements CoordinationListener {
                 award.attempt().number());
       }
       worker = award.worker();
+      hasStart = false;
     }
 
-    /**
-     * Whether a fail-over deserves a warning. It is normal for a worker to decline an award, or to
-     * return a job that it has not started.
-     */
-    private static boolean isFault(AttemptEnd end) {
-      return end != AttemptEnd.DECLINED && end != AttemptEnd.NOT_BEGUN;
+    boolean hasLostWorker() {
+      return lastEnd != null
+          && switch (lastEnd.end()) {
+            case CONNECTION_LOST, HEARTBEATS_MISSED -> true;
+            // A worker that has restarted declines to continue an attempt.
+            case DECLINED -> hasStart;
+            default -> false;
+          };
     }
   }
 }

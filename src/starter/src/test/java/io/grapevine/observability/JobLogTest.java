@@ -32,6 +32,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.LoggerFactory;
 
 @Isolated
@@ -151,7 +153,7 @@ class JobLogTest {
   @Test
   void busyWorkerIsNoWarning() {
     Job job = service.given("echo", "1", Map.of());
-    JobStories.start(service, job);
+    service.happens(JobStories.awarded(job, 1));
     service.happens(
         new JobEvent.AttemptEnded(
             job.id(),
@@ -167,10 +169,22 @@ class JobLogTest {
   }
 
   @Test
+  void failOverFromAWorkerThatRestartedDuringTheJobIsAWarning() {
+    Job job = service.given("echo", "1", Map.of());
+    JobStories.start(service, job);
+    service.happens(ended(job, AttemptEnd.DECLINED));
+    JobStories.award(service, job, 2);
+
+    service.store().history(job.id()).forEach(log::jobEvent);
+
+    assertThat(texts().getLast()).startsWith("WARN").contains("fails over");
+  }
+
+  @Test
   void failOverOfAResumedJobIsAWarning() {
     Job job = service.given("echo", "1", Map.of());
     log.jobResumed(service.store().history(job.id()));
-    log.jobEvent(lost(job));
+    log.jobEvent(ended(job, AttemptEnd.CONNECTION_LOST));
     JobStories.award(service, job, 2);
     service.store().history(job.id()).stream().skip(1).forEach(log::jobEvent);
 
@@ -181,11 +195,12 @@ class JobLogTest {
                 + " %s, award 2".formatted(Peers.numbered(2).toShortString()));
   }
 
-  @Test
-  void lostWorkerWithoutASuccessorIsAWarning() {
+  @ParameterizedTest
+  @EnumSource(names = {"DECLINED", "CONNECTION_LOST", "HEARTBEATS_MISSED"})
+  void lostWorkerWithoutASuccessorIsAWarning(AttemptEnd end) {
     Job job = service.given("echo", "1", Map.of());
     JobStories.start(service, job);
-    service.happens(lost(job));
+    service.happens(ended(job, end));
     conclude(job, "it may have run");
 
     assertThat(texts().getLast()).startsWith("WARN").contains("failed on", "POSSIBLY_STARTED");
@@ -219,9 +234,9 @@ class JobLogTest {
     service.store().history(job.id()).forEach(log::jobEvent);
   }
 
-  private static JobEvent lost(Job job) {
+  private static JobEvent ended(Job job, AttemptEnd end) {
     return new JobEvent.AttemptEnded(
-        job.id(), JobStories.NOW, new AttemptId(job.id(), 1), AttemptEnd.CONNECTION_LOST, "", null);
+        job.id(), JobStories.NOW, new AttemptId(job.id(), 1), end, "", null);
   }
 
   @Test
