@@ -84,6 +84,9 @@ final class ResultOutput {
     }
     if (failure.has("job")) {
       terminal.note("To see the failed part: grapevine show " + text(failure, "job"));
+      if (!job.hasNonNull("part")) {
+        terminal.note("To repeat what has failed: grapevine retry " + text(job, "id"));
+      }
     } else if (attempt.hasNonNull("codeVersion")) {
       terminal.note("The last attempt ran on %s.".formatted(InspectCommand.workerOf(attempt)));
     }

@@ -525,6 +525,15 @@ class ClientCommandsTest {
         .doesNotContain("SUCCEEDED", "uniform");
   }
 
+  @Test
+  void resultOfAFailedParentSaysHowToRetryIt() {
+    answer(200, "{\"id\": \"parent-id\", \"failure\": {\"job\": \"part-id\"}}");
+
+    run("result ID");
+
+    assertThat(user.err()).contains("grapevine retry parent-id");
+  }
+
   @ParameterizedTest
   @CsvSource({
     "show ID, box with code version v1",

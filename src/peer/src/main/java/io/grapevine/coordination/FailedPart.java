@@ -1,5 +1,6 @@
 package io.grapevine.coordination;
 
+import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobStatus;
 import io.grapevine.libp2p.peer.PeerId;
@@ -45,16 +46,27 @@ public record FailedPart(Job job, String name) {
         + (part.files().isEmpty() ? "" : " (" + String.join(", ", part.files()) + ")");
   }
 
-  /** A sentence that says which part it is, and where it ran. */
+  private static String nameOf(PeerId worker, PeerNames names) {
+    return names.lookUp(worker).orElseGet(() -> names.label(worker));
+  }
+
+  /**
+   * Says which part it is, and where it ran last. The first other worker that has failed it is
+   * named too, because that one may have used up the attempts.
+   */
   public String describe(PeerNames names) {
     PeerId worker = job.worker();
-    return "The part that failed is %s, a job of the type %s%s."
+    String earlier =
+        job.attempts().stream()
+            .filter(it -> it.end() == AttemptEnd.WORK_FAILED)
+            .map(Job.Attempt::worker)
+            .filter(other -> !Objects.equals(other, worker))
+            .findFirst()
+            .map(other -> " Before that, it failed on %s.".formatted(nameOf(other, names)))
+            .orElse("");
+    return "The part that failed is %s, a job of the type %s%s.%s"
         .formatted(
-            name,
-            job.spec().type(),
-            worker == null
-                ? ""
-                : " on " + names.lookUp(worker).orElseGet(() -> names.label(worker)));
+            name, job.spec().type(), worker == null ? "" : " on " + nameOf(worker, names), earlier);
   }
 
   /** The latest one from the worker that {@link #describe} names. */

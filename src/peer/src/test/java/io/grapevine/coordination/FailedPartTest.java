@@ -16,6 +16,7 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
+import io.grapevine.testing.NoArchive;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -37,6 +38,21 @@ class FailedPartTest {
 
     attempt(2, AttemptEnd.CONNECTION_LOST, null);
     assertThat(new FailedPart(part, "child 1").stackTrace()).isEmpty();
+  }
+
+  @Test
+  void descriptionNamesAnotherWorkerThatHasFailedThePart() {
+    PeerNames names = new PeerNames(peer(0), "me", new NoArchive());
+    names.heard(peer(1), "broken", null);
+    names.heard(peer(3), "healthy", null);
+    attempt(1, AttemptEnd.WORK_FAILED, BROKEN);
+    assertThat(new FailedPart(part, "child 1").describe(names)).doesNotContain("Before");
+
+    attempt(2, AttemptEnd.NOT_BEGUN, null);
+    attempt(3, AttemptEnd.CONNECTION_LOST, null);
+
+    assertThat(new FailedPart(part, "child 1").describe(names))
+        .endsWith("on healthy. Before that, it failed on broken.");
   }
 
   @ParameterizedTest
