@@ -69,7 +69,7 @@ public record FailedPart(Job job, String name) {
             name, job.spec().type(), worker == null ? "" : " on " + nameOf(worker, names), earlier);
   }
 
-  /** The latest one from the worker that {@link #describe} names. */
+  /** The latest stack trace from the worker on which the part ran last. */
   public Optional<String> stackTrace() {
     return job.attempts().reversed().stream()
         .filter(attempt -> Objects.equals(attempt.worker(), job.worker()))

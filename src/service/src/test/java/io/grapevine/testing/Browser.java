@@ -151,6 +151,7 @@ public final class Browser implements AutoCloseable {
     }
   }
 
+  /** A dropped script shows in the console, and a dropped document as Chromium's error page. */
   private boolean isIncomplete() {
     return readConsole().stream().anyMatch(line -> line.contains("ERR_NETWORK_CHANGED"))
         || script("return location.protocol").equals("chrome-error:");
