@@ -153,11 +153,7 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
 
   private static ProblemDetail problemOf(Exception cause, int status) {
     return switch (cause) {
-      case Exception _ when DamagedDataException.isCauseOf(cause) ->
-          Problems.of(
-              ProblemType.DATA_DAMAGED,
-              "This data is damaged on the disk of this peer. Submit the job again; the log of the"
-                  + " peer names the store.");
+      case Exception _ when DamagedDataException.isCauseOf(cause) -> damaged(cause);
       case HttpRequestMethodNotSupportedException method ->
           Problems.of(
               ProblemType.METHOD_NOT_ALLOWED,
@@ -228,6 +224,15 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
     ProblemDetail problem = Problems.ofStatus(500);
     problem.setInstance(URI.create("urn:uuid:" + id));
     return problem;
+  }
+
+  private static ProblemDetail damaged(Exception cause) {
+    log.error(
+        "A request has found damaged data ({}). Check the disk of the store.", cause.getMessage());
+    return Problems.of(
+        ProblemType.DATA_DAMAGED,
+        "This data is damaged on the disk of this peer. Submit the job again; the log of the"
+            + " peer has the details.");
   }
 
   private static String named(List<MediaType> types) {

@@ -17,9 +17,12 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 class JobResultTest extends RestTest {
 
@@ -135,7 +138,8 @@ class JobResultTest extends RestTest {
   }
 
   @Test
-  void damagedResultIsAProblemAndItsJobCanBeRead() throws Exception {
+  @ExtendWith(OutputCaptureExtension.class)
+  void damagedResultIsALoggedProblemAndItsJobCanBeRead(CapturedOutput log) throws Exception {
     Job job = service.given("echo", "1", Map.of());
     JobStories.succeed(service, job, "application/json", "12");
     service.deliver(job.id(), DamagedSource.of(Content.of(Content.JSON, "12".getBytes(UTF_8))));
@@ -144,6 +148,7 @@ class JobResultTest extends RestTest {
     problem(get(path + "/result"), 500, "data-damaged", "Stored data is damaged");
     problem(
         get(path + "/result", "Range", "bytes=0-0"), 500, "data-damaged", "Stored data is damaged");
+    assertThat(log).contains("A request has found damaged data");
     assertThat(json(get(path)).path("result").hasNonNull("json")).isFalse();
     assertThat(get(path).statusCode()).isEqualTo(200);
   }
