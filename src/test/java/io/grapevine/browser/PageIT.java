@@ -39,7 +39,7 @@ import org.openqa.selenium.Keys;
  * -Dscreenshots.renew=true} it makes the pictures of the README anew.
  */
 class PageIT extends PageFixture {
-  /** With the jobs of the other tests, fewer than the 10 000 that a store in memory keeps. */
+  /** With the jobs of the other tests, fewer than the 10 000 that a temporary store keeps. */
   private static final int MANY = 9_900;
 
   @Test

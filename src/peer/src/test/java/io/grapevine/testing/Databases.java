@@ -7,8 +7,8 @@ import io.grapevine.storage.sql.DatabaseConfig;
 public final class Databases {
   private Databases() {}
 
-  /** Opens a new database in memory, with the tables of a module. */
-  public static Database inMemory(String module) {
+  /** Opens a temporary database, with the tables of a module. */
+  public static Database temporary(String module) {
     Database database = Database.open(DatabaseConfig.of(Database.MEMORY));
     database.migrate(module);
     return database;

@@ -216,7 +216,7 @@ public abstract class RestTest {
 
     @Bean
     Database database() {
-      return Databases.inMemory("service");
+      return Databases.temporary("service");
     }
 
     @Bean

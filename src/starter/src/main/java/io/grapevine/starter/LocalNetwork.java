@@ -10,7 +10,7 @@ import java.util.concurrent.Executors;
  * talk over TCP.
  *
  * @param workers the peers beside the first one
- * @param databases of the workers, in memory
+ * @param databases the temporary stores of the workers
  */
 public record LocalNetwork(List<Peer> workers, List<Database> databases) implements AutoCloseable {
 

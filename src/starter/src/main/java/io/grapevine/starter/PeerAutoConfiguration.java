@@ -243,7 +243,7 @@ public class PeerAutoConfiguration {
       String name = "worker-" + number;
       // The key stays, so that the worker remains the same machine to others after a restart.
       KeyPair key = KeyFile.loadOrCreate(identity.keyFile().resolveSibling(name + ".key"));
-      Persistence own = persistence.inMemory();
+      Persistence own = persistence.temporary();
       databases.add(own.database());
       workers.add(factory.startLocalWorker(peer, key, own, name));
     }

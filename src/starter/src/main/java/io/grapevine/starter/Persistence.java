@@ -35,16 +35,16 @@ record Persistence(Database database, JobStoreConfig jobsKept, int outcomesKept)
   private static final Duration MAX_WAIT = Duration.ofMinutes(10);
 
   private static final int MAX_BACKOFF_SECONDS = 10;
-  private static final int MAX_IN_MEMORY = 10_000;
-  private static final long MAX_IN_MEMORY_BYTES = 256L << 20;
+  private static final int MAX_TEMPORARY = 10_000;
+  private static final long MAX_TEMPORARY_BYTES = 256L << 20;
 
   Persistence {
     if (database.dialect() == Dialect.SQLITE) {
       jobsKept = jobsKept.unshared();
     }
     if (!database.isDurable()) {
-      jobsKept = jobsKept.atMost(MAX_IN_MEMORY, MAX_IN_MEMORY_BYTES);
-      outcomesKept = Math.min(outcomesKept, MAX_IN_MEMORY);
+      jobsKept = jobsKept.atMost(MAX_TEMPORARY, MAX_TEMPORARY_BYTES);
+      outcomesKept = Math.min(outcomesKept, MAX_TEMPORARY);
     }
   }
 
@@ -102,8 +102,8 @@ record Persistence(Database database, JobStoreConfig jobsKept, int outcomesKept)
     }
   }
 
-  /** Opens another store, in memory. */
-  Persistence inMemory() {
+  /** Opens another store, which is temporary. */
+  Persistence temporary() {
     return new Persistence(
         Database.open(DatabaseConfig.of(Database.MEMORY)), jobsKept, outcomesKept);
   }

@@ -49,7 +49,7 @@ class BucketStartTest {
             "http://host:port/a")) {
       assertRefused(store, url, "must look like s3://BUCKET/PREFIX");
     }
-    assertRefused("memory", bucket.url(), "A store in memory");
+    assertRefused("memory", bucket.url(), "A temporary store");
     bucket.refuse();
     assertRefused(store, bucket.url(), "Check grapevine.storage.bucket");
   }

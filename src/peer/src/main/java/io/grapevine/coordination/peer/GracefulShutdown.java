@@ -41,7 +41,7 @@ final class GracefulShutdown {
   private static final int MAX_CANCELLED = 1_000;
 
   private static final String STOPPED =
-      "The peer that had this job was stopped, and keeps jobs in memory only.";
+      "The peer that had this job was stopped, and its store was temporary.";
 
   private final PeerComponents components;
   private final EventLoop loop;

@@ -483,7 +483,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   /**
    * Waits for running jobs up to the drain limit, and leaves the rest in the store. Clients can
-   * still read jobs, and submit them unless the store is in memory. Draining twice is harmless.
+   * still read jobs, and submit them unless the store is temporary. Draining twice is harmless.
    */
   public void drain() throws InterruptedException {
     isStopping = true;

@@ -411,7 +411,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
 
   @Override
   public boolean takesOver() {
-    // Nobody else can end the jobs of a store in memory.
+    // Nobody else can end the jobs of a temporary store.
     return config.queue().maxActive() > 0 && !(isDraining && config.durable());
   }
 

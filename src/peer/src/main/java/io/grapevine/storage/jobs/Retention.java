@@ -52,8 +52,8 @@ final class Retention implements AutoCloseable {
 
   private static final Duration INTERVAL = Duration.ofSeconds(30);
 
-  /** A store in memory is cleaned more often, since it has much less room than a disk. */
-  private static final Duration INTERVAL_IN_MEMORY = Duration.ofSeconds(2);
+  /** A temporary store is cleaned more often, since its file may be in memory, on a tmpfs. */
+  private static final Duration TEMPORARY_INTERVAL = Duration.ofSeconds(2);
 
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(60);
 
@@ -124,7 +124,7 @@ final class Retention implements AutoCloseable {
     this.listener = listener;
     this.task =
         PeriodicTask.every(
-            database.isDurable() ? INTERVAL : INTERVAL_IN_MEMORY,
+            database.isDurable() ? INTERVAL : TEMPORARY_INTERVAL,
             "store-retention",
             () -> StoreFailures.run(this::apply));
   }
@@ -361,7 +361,7 @@ final class Retention implements AutoCloseable {
   }
 
   private void shrinkFile() {
-    if (database.dialect() != Dialect.SQLITE || !database.isDurable()) {
+    if (database.dialect() != Dialect.SQLITE) {
       return;
     }
     long before = Long.MAX_VALUE;

@@ -8,7 +8,7 @@ import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.coordination.machine.TemporaryFolders;
 import io.grapevine.storage.sql.GroupWriter.ConnectionFactory;
 import java.io.File;
-import java.nio.channels.FileChannel;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -31,7 +31,11 @@ import org.springframework.util.FileSystemUtils;
 
 /** An open database with up-to-date tables. One connection writes, and a few read. */
 public final class Database implements AutoCloseable {
-  /** The URL of a new database in memory, which is lost when it is closed. */
+  /**
+   * The URL of a new temporary database, which is lost when it is closed. It is an SQLite file
+   * whose commits are not synced. SQLite's own in-memory databases have no write-ahead log, so
+   * their readers would either wait for the writer or see half of a transaction.
+   */
   public static final String MEMORY = "memory";
 
   /** The schema that has the tables on PostgreSQL, unless another one is set. */
@@ -47,6 +51,7 @@ public final class Database implements AutoCloseable {
 
   private final Dialect dialect;
   private final String name;
+  private final boolean isDurable;
   private final DataSource tables;
   private final GroupWriter writer;
   private final HikariDataSource pool;
@@ -58,7 +63,7 @@ public final class Database implements AutoCloseable {
   private @Nullable Bucket bucket;
   private final DiskGauge gauge = new DiskGauge(this::measure);
 
-  /** The lock on the SQLite file, or the connection that keeps an in-memory database alive. */
+  /** Unlocks the SQLite file, or deletes a temporary one. */
   private final AutoCloseable resource;
 
   /** Unlocks the folder, or deletes a temporary one. */
@@ -74,6 +79,7 @@ public final class Database implements AutoCloseable {
       AutoCloseable resource) {
     this.dialect = dialect;
     this.name = name;
+    this.isDurable = config.isDurable();
     this.tables = reading;
     this.resource = resource;
     this.writer =
@@ -82,7 +88,9 @@ public final class Database implements AutoCloseable {
             name,
             writing,
             config,
-            isFile() ? connection -> SqliteFile.truncateWalIfLarge(name, connection) : _ -> {});
+            dialect == Dialect.SQLITE
+                ? connection -> SqliteFile.truncateWalIfLarge(name, connection)
+                : _ -> {});
     this.pool = readers(config, reading, dialect);
     this.reads = JdbcClient.create(new ReadConnections(pool));
     this.notifications =
@@ -94,10 +102,10 @@ public final class Database implements AutoCloseable {
     this.clock = dialect == Dialect.POSTGRESQL ? new ServerClock(pool) : InstantSource.system();
     this.folder =
         new FileFolder(
-            isFile()
+            isDurableFile()
                 ? Path.of(name.replaceFirst("(\\.db)?$", "-files"))
                 : claimFolder(config.folder()),
-            isFile());
+            isDurableFile());
     this.blobs = dialect == Dialect.SQLITE ? new FolderBlobs(this) : new SqlBlobs(this, null);
   }
 
@@ -139,10 +147,11 @@ public final class Database implements AutoCloseable {
               + " org.xerial:sqlite-jdbc, or use PostgreSQL.");
     }
     if (config.url().equals(MEMORY)) {
-      return openMemory(config);
+      return openTemporary(config, wrapper);
     }
     if (config.url().startsWith(SqliteFile.URL)) {
-      return openFile(config, wrapper);
+      Path file = SqliteFile.of(config.url());
+      return openFile(file, config, wrapper, SqliteFile.lock(file));
     }
     if (config.url().startsWith(Postgres.URL)) {
       PGSimpleDataSource source = Postgres.source(config);
@@ -206,40 +215,48 @@ public final class Database implements AutoCloseable {
     return Database.class.getResource("/org/sqlite/JDBC.class") != null;
   }
 
-  private static Database openMemory(DatabaseConfig config) {
-    DataSource source = SqliteMemory.source();
+  private static Database openTemporary(
+      DatabaseConfig config, UnaryOperator<ConnectionFactory> wrapper) {
     try {
-      Connection first = source.getConnection();
-      createCore(source, "in memory");
-      return new Database(
-          Dialect.SQLITE, "in memory", source::getConnection, source, config, false, first);
-    } catch (SQLException failed) {
-      SqliteFile.requireSupportedPlatform();
+      Path folder = TemporaryFolders.create();
+      return openFile(
+          folder.resolve("store.db"),
+          config,
+          wrapper,
+          () -> FileSystemUtils.deleteRecursively(folder));
+    } catch (IOException failed) {
       throw new StoreException(
-          ("The store in memory cannot be opened: %s Check that programs may run from the directory"
-                  + " for temporary files, or set grapevine.storage.url to a file.")
+          ("The temporary store cannot be created: %s Make the directory for temporary files"
+                  + " writable, or name another one with -Djava.io.tmpdir.")
               .formatted(StoreException.reason(failed)),
           failed);
     }
   }
 
   private static Database openFile(
-      DatabaseConfig config, UnaryOperator<ConnectionFactory> wrapper) {
-    Path file = SqliteFile.of(config.url());
-    FileChannel lock = SqliteFile.lock(file);
+      Path file,
+      DatabaseConfig config,
+      UnaryOperator<ConnectionFactory> wrapper,
+      AutoCloseable resource) {
     try {
       SqliteFile.prepare(file);
-      DataSource source = SqliteFile.writing(file);
+      DataSource source = SqliteFile.writing(file, config.isDurable());
       createCore(source, file.toString());
       ConnectionFactory writing = wrapper.apply(() -> SqliteFile.connect(source));
       return new Database(
-          Dialect.SQLITE, file.toString(), writing, SqliteFile.reading(file), config, false, lock);
+          Dialect.SQLITE,
+          file.toString(),
+          writing,
+          SqliteFile.reading(file),
+          config,
+          false,
+          resource);
     } catch (SQLException broken) {
-      release(lock);
+      release(resource);
       throw new StoreException(
           "The store %s cannot be opened: %s".formatted(file, broken.getMessage()), broken);
     } catch (RuntimeException unusable) {
-      release(lock);
+      release(resource);
       throw unusable;
     }
   }
@@ -316,7 +333,7 @@ public final class Database implements AutoCloseable {
       }
     } else if (!isDurable()) {
       throw new StoreException(
-          "A store in memory would leave its files behind. Remove grapevine.storage.bucket.");
+          "A temporary store would leave its files behind. Remove grapevine.storage.bucket.");
     } else if (Database.class.getResource("/software/amazon/awssdk/services/s3/S3Client.class")
         == null) {
       throw new StoreException(
@@ -340,21 +357,21 @@ public final class Database implements AutoCloseable {
 
   /** Whether the data survives this process. */
   public boolean isDurable() {
-    return !(resource instanceof Connection);
+    return isDurable;
   }
 
-  private boolean isFile() {
+  private boolean isDurableFile() {
     return dialect == Dialect.SQLITE && isDurable();
   }
 
-  /** The room on the disk of an SQLite file. It may wait for a moment. */
+  /** The room on the disk of a durable SQLite file. It may wait for a moment. */
   public DiskRoom room() {
-    return isFile() ? gauge.current() : DiskRoom.UNKNOWN;
+    return isDurableFile() ? gauge.current() : DiskRoom.UNKNOWN;
   }
 
   /** Like {@link #room}, but never waits, and so may be out of date after an idle time. */
   public DiskRoom latestRoom() {
-    return isFile() ? gauge.latest() : DiskRoom.UNKNOWN;
+    return isDurableFile() ? gauge.latest() : DiskRoom.UNKNOWN;
   }
 
   /** SQLite reuses its free pages, so they count as free. Its write-ahead log does not. */
@@ -397,10 +414,7 @@ public final class Database implements AutoCloseable {
     }
   }
 
-  /**
-   * The client for queries. It reads committed data, except that an in-memory database allows dirty
-   * reads.
-   */
+  /** The client for queries, which read only committed data. */
   public JdbcClient reads() {
     return reads;
   }

@@ -55,6 +55,10 @@ public record DatabaseConfig(
         url, user, password, schema, readers, patience, maxQueue, maxQueueBytes, other);
   }
 
+  boolean isDurable() {
+    return !url.equals(Database.MEMORY);
+  }
+
   /** Leaves out the password, and the URL, which may have one. */
   @Override
   public String toString() {

@@ -22,10 +22,11 @@ import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteDataSource;
 import org.sqlite.SQLiteJDBCLoader;
+import org.sqlite.SQLiteOpenMode;
 import org.sqlite.util.LibraryLoaderUtil;
 import org.sqlite.util.OSInfo;
 
-/** Connections to an SQLite file. Committed data survives a power cut. */
+/** Connections to an SQLite file, whose write-ahead log lets readers run beside the writer. */
 public final class SqliteFile {
   static final String URL = "jdbc:sqlite:";
   private static final String LIBRARY_DIRECTORY = "org.sqlite.tmpdir";
@@ -154,7 +155,11 @@ public final class SqliteFile {
     try {
       isLoaded = SQLiteJDBCLoader.initialize();
     } catch (Exception refused) {
-      throw new SQLException("SQLite's native library cannot be loaded in " + directory, refused);
+      throw new SQLException(
+          ("SQLite's native library cannot be loaded in %s. Name a directory from which programs"
+                  + " may run with -D%s=DIRECTORY.")
+              .formatted(directory, LIBRARY_DIRECTORY),
+          refused);
     }
   }
 
@@ -163,7 +168,7 @@ public final class SqliteFile {
    *
    * @throws StoreException if there is none for this platform
    */
-  static void requireSupportedPlatform() {
+  private static void requireSupportedPlatform() {
     String folder = LibraryLoaderUtil.getNativeLibResourcePath();
     String name = LibraryLoaderUtil.getNativeLibName();
     if (!LibraryLoaderUtil.hasNativeLib(folder, name)) {
@@ -204,8 +209,15 @@ public final class SqliteFile {
     }
   }
 
-  static SQLiteDataSource writing(Path file) {
-    return source(file, config());
+  /**
+   * @param isDurable whether each commit is synced, so that it survives a power cut
+   */
+  static SQLiteDataSource writing(Path file, boolean isDurable) {
+    SQLiteConfig config = config();
+    if (!isDurable) {
+      config.setSynchronous(SQLiteConfig.SynchronousMode.OFF);
+    }
+    return source(file, config);
   }
 
   /** Opens a connection for the writer. */
@@ -250,6 +262,9 @@ public final class SqliteFile {
   static SQLiteDataSource reading(Path file) {
     SQLiteConfig config = config();
     config.setTransactionMode(SQLiteConfig.TransactionMode.DEFERRED);
+    // If a cleaner of temporary files has deleted the file, the open connections still work. A new
+    // one must fail, or it would read an empty database.
+    config.resetOpenMode(SQLiteOpenMode.CREATE);
     return source(file, config);
   }
 

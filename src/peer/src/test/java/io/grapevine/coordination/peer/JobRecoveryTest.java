@@ -254,7 +254,7 @@ class JobRecoveryTest {
   }
 
   @Test
-  void jobThatWaitsInADatabaseInMemoryIsCancelledByAStop() {
+  void jobThatWaitsInATemporaryDatabaseIsCancelledByAStop() {
     try (Database database = Database.open(DatabaseConfig.of(Database.MEMORY));
         SqlJobStore store =
             JobStores.open(

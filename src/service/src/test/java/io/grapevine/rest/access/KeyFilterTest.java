@@ -24,7 +24,7 @@ class KeyFilterTest {
   private static final String HERE = "127.0.0.1";
 
   @TempDir private Path data;
-  private final Database database = Databases.inMemory("service");
+  private final Database database = Databases.temporary("service");
   private final Instant now = Instant.parse("2030-01-01T00:00:00Z");
 
   @AfterEach

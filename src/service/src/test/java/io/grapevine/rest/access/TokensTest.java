@@ -23,7 +23,7 @@ class TokensTest {
   private static final String KEY = "ann-0123456789abcdefgh";
 
   @TempDir private Path data;
-  private final Database database = Databases.inMemory("service");
+  private final Database database = Databases.temporary("service");
   private final LoginStore store = LoginStore.open(database);
   private Instant now = Instant.parse("2030-01-01T00:00:00Z");
   private Tokens tokens;

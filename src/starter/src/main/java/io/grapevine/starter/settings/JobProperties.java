@@ -29,8 +29,8 @@ import org.springframework.util.unit.DataSize;
  *     its files that cannot be deleted yet; further jobs get a 429
  * @param clientRate jobs per second of one client, twice as many after a pause; further ones get a
  *     429
- * @param outcomesKept outcomes in the ledger, at most 10 000 in memory; the oldest are removed
- *     first
+ * @param outcomesKept outcomes in the ledger, at most 10 000 in a temporary store; the oldest are
+ *     removed first
  * @param keepAllOutcomes whether a peer that is only a worker subscribes to the outcomes and stores
  *     them, as a requester does
  * @param drainLimit longest wait for running work when the peer stops
@@ -66,22 +66,22 @@ public record JobProperties(
 
   private static final long MAX_CLAIMED_BYTES = 24L << 20;
 
-  /** A store in memory holds no more than this, whatever the settings say. */
-  private static final Size MAX_IN_MEMORY = new Size(100_000, 256L << 20);
+  /** A temporary store holds no more than this, whatever the settings say. */
+  private static final Size MAX_TEMPORARY = new Size(100_000, 256L << 20);
 
   /**
    * The configuration of the coordination service.
    *
    * @param requests whether the peer accepts jobs
-   * @param isDurable whether the store is on a disk
+   * @param isDurable whether the store survives this process
    */
   public CoordinationConfig toConfig(boolean requests, boolean isDurable) {
     Size store = new Size(maxWaiting, maxWaitingSize.toBytes());
     if (!isDurable) {
       store =
           new Size(
-              Math.min(store.jobs(), MAX_IN_MEMORY.jobs()),
-              Math.min(store.bytes(), MAX_IN_MEMORY.bytes()));
+              Math.min(store.jobs(), MAX_TEMPORARY.jobs()),
+              Math.min(store.bytes(), MAX_TEMPORARY.bytes()));
     }
     return new CoordinationConfig(
         maxTimeout,

@@ -19,7 +19,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param meteredTypes work types that always have their own series in the meters, even while no
  *     worker offers them
  * @param enabled false switches the starter off, so that an application has none of its beans
- * @param test whether an application that embeds the peer gets a private one in memory, whatever
+ * @param test whether an application that embeds the peer gets a private, temporary one, whatever
  *     its settings for storage, identity and network say
  * @param mapper name of the JsonMapper bean for the payloads of an application that embeds the
  *     peer; by default its primary one

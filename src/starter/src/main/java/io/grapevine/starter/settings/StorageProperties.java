@@ -13,7 +13,8 @@ import org.springframework.util.unit.DataSize;
  *
  * @param url where jobs are stored: jdbc:sqlite: and a file for this peer only,
  *     jdbc:postgresql://host/name for a database that several requesters can share, or memory to
- *     keep at most 100 000 waiting jobs and 10 000 finished ones until the peer stops
+ *     keep at most 100 000 waiting jobs and 10 000 finished ones in a temporary file until the peer
+ *     stops
  * @param user user of the PostgreSQL database
  * @param password password of the PostgreSQL database
  * @param schema schema of the PostgreSQL database that has the tables; grapevine by default

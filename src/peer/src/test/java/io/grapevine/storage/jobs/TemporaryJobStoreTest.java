@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-class MemoryJobStoreTest extends JobStoreContract {
+class TemporaryJobStoreTest extends JobStoreContract {
   private final Database database = Database.open(DatabaseConfig.of(Database.MEMORY));
   private final JobStore opened =
       JobStores.open(database, SELF, StoredJobs.CONFIG, InstantSource.system());
@@ -31,12 +31,12 @@ class MemoryJobStoreTest extends JobStoreContract {
   }
 
   @Test
-  void storeInMemoryIsNotDurable() {
+  void temporaryStoreIsNotDurable() {
     assertThat(opened.isDurable()).isFalse();
   }
 
   @Test
-  void storeInMemoryIsReadWhileItIsWritten() {
+  void temporaryStoreIsReadWhileItIsWritten() {
     CompletableFuture<Void> writing =
         CompletableFuture.runAsync(
             () -> {
