@@ -144,16 +144,19 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
     }
     headers.forEach((name, values) -> response.setHeader(name, String.join(", ", values)));
     try {
-      ProblemWriter.write(exchange.getRequest(), response, problemOf(cause, status.value()));
+      ProblemWriter.write(
+          exchange.getRequest(),
+          response,
+          problemOf(cause, status.value(), exchange.getRequest().getRequestURI()));
     } catch (IOException gone) {
       log.debug("the client left before its problem was sent", gone);
     }
     return null;
   }
 
-  private static ProblemDetail problemOf(Exception cause, int status) {
+  private static ProblemDetail problemOf(Exception cause, int status, String path) {
     return switch (cause) {
-      case Exception _ when DamagedDataException.isCauseOf(cause) -> damaged(cause);
+      case Exception _ when DamagedDataException.isCauseOf(cause) -> damaged(cause, path);
       case HttpRequestMethodNotSupportedException method ->
           Problems.of(
               ProblemType.METHOD_NOT_ALLOWED,
@@ -226,9 +229,11 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
     return problem;
   }
 
-  private static ProblemDetail damaged(Exception cause) {
+  private static ProblemDetail damaged(Exception cause, String path) {
     log.error(
-        "A request has found damaged data ({}). Check the disk of the store.", cause.getMessage());
+        "A request for {} has found damaged data ({}). Check the disk of the store.",
+        path,
+        cause.getMessage());
     return Problems.of(
         ProblemType.DATA_DAMAGED,
         "This data is damaged on the disk of this peer. Submit the job again; the log of the"
