@@ -156,7 +156,7 @@ public final class TestPeer implements AutoCloseable {
     return peer;
   }
 
-  /** A peer with SQLite in memory, which batches need. */
+  /** A peer with a temporary SQLite file, which batches need. */
   public static TestPeer withStore(UnaryOperator<PeerComponentsBuilder> change) throws IOException {
     KeyPair identity = KeyPair.generate(new SecureRandom());
     Database database = Database.open(DatabaseConfig.of("memory"));

@@ -42,7 +42,7 @@ import tools.jackson.databind.json.JsonMapper;
 @Tag("slow")
 class ClusterTest {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
-  private static final String IN_MEMORY = "storage.url=memory";
+  private static final String TEMPORARY = "storage.url=memory";
   private static final String WORKER = "roles=worker";
 
   private final List<Machine> machines = new ArrayList<>();
@@ -83,11 +83,11 @@ class ClusterTest {
   @Test
   void applicationWithTheSecretStartsFirstAndSplitsTheJobsOfAnInvitedMember() throws Exception {
     application("pod", secret, WORKER, bootstrap);
-    Machine requester = service("requester", secret, IN_MEMORY, outside);
+    Machine requester = service("requester", secret, TEMPORARY, outside);
     balancer.connectTo(requester.port);
     assertThat(requester.run("split", 21)).isEqualTo("[42]");
 
-    Machine member = service("member", IN_MEMORY, requester.invite("{\"member\":true}"));
+    Machine member = service("member", TEMPORARY, requester.invite("{\"member\":true}"));
 
     assertThat(member.run("split", 4)).isEqualTo("[8]");
     assertThat(member.post("network/invitations", "{\"member\":true}").toString())
@@ -140,9 +140,9 @@ class ClusterTest {
 
   @Test
   void replacedPodCausesNoLastingWarningAtTheRequesterOrAnInvitedWorker() throws Exception {
-    Machine requester = service("requester", secret, IN_MEMORY, outside);
+    Machine requester = service("requester", secret, TEMPORARY, outside);
     balancer.connectTo(requester.port);
-    Machine box = service("box", IN_MEMORY, WORKER, requester.invite("{\"types\":[\"echo\"]}"));
+    Machine box = service("box", TEMPORARY, WORKER, requester.invite("{\"types\":[\"echo\"]}"));
     try (Machine former = application("pod", secret, WORKER, bootstrap)) {
       awaitNamed(former, requester, box);
     }

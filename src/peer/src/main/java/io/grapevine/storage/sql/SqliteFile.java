@@ -262,9 +262,6 @@ public final class SqliteFile {
   static SQLiteDataSource reading(Path file) {
     SQLiteConfig config = config();
     config.setTransactionMode(SQLiteConfig.TransactionMode.DEFERRED);
-    // If a cleaner of temporary files has deleted the file, the open connections still work. A new
-    // one must fail, or it would read an empty database.
-    config.resetOpenMode(SQLiteOpenMode.CREATE);
     return source(file, config);
   }
 
@@ -279,6 +276,9 @@ public final class SqliteFile {
     config.setJournalSizeLimit(WAL_BYTES_KEPT);
     config.setCacheSize(-CACHE_KIBIBYTES);
     config.setTempStore(SQLiteConfig.TempStore.MEMORY);
+    // If a cleaner of temporary files has deleted the file, the open connections still work. A new
+    // one must fail, or it would create an empty database.
+    config.resetOpenMode(SQLiteOpenMode.CREATE);
     return config;
   }
 

@@ -40,10 +40,12 @@ class TemporaryDatabaseTest {
   }
 
   @Test
-  void newReaderCreatesNoEmptyDatabaseInPlaceOfADeletedFile(@TempDir Path folder) {
+  void newConnectionCreatesNoEmptyDatabaseInPlaceOfADeletedFile(@TempDir Path folder) {
     Path file = folder.resolve("deleted.db");
 
     assertThatThrownBy(SqliteFile.reading(file)::getConnection).isInstanceOf(SQLException.class);
+    assertThatThrownBy(SqliteFile.writing(file, false)::getConnection)
+        .isInstanceOf(SQLException.class);
     assertThat(file).doesNotExist();
   }
 
