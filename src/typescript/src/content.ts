@@ -140,6 +140,11 @@ function baseName(path: string): string {
   return characters.join('').replace(/^\.{0,2}$/, 'file');
 }
 
+/** A `Blob` of a file on the disk can no longer be read once that file has changed. */
+export function hasChanged(file: Blob): Promise<boolean> {
+  return file.slice(0, 1).arrayBuffer().then(() => false, () => true);
+}
+
 /** A `Blob` never changes, so one that many jobs share is hashed once. */
 const digests = new WeakMap<Blob, Promise<string | null>>();
 

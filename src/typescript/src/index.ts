@@ -1,6 +1,6 @@
 /** A client of Grapevine's REST API. It needs only `fetch`. */
 
-import { asFile, BINARY, decode, digestOf, encode, type FileEntry, mayBeRounded, pack, type Payload, SMALL_BYTES } from './content.js';
+import { asFile, BINARY, decode, digestOf, encode, type FileEntry, hasChanged, mayBeRounded, pack, type Payload, SMALL_BYTES } from './content.js';
 // `npm run build` generates this module from the OpenAPI contract.
 import type { components } from './contract.js';
 
@@ -117,6 +117,11 @@ export class Client {
     try {
       return await send(await this.#references(payload.files.values()));
     } catch (error) {
+      for (const file of payload.files.values()) {
+        if (await hasChanged(file)) {
+          throw new TypeError(`${(file as File).name ?? 'A file'} has changed while it was sent. Finish writing it first.`, { cause: error });
+        }
+      }
       if (!(error instanceof GrapevineError && error.problem?.endsWith('unknown-file'))) throw error;
       return send(); // The file has expired meanwhile, or a load balancer has chosen another peer.
     }
@@ -209,6 +214,7 @@ export class Client {
         pause = 1000 * Number(response.headers.get('Retry-After')) || pause;
       } catch (cause) {
         init.signal?.throwIfAborted();
+        if ((cause as { cause?: Error }).cause?.name === 'NotReadableError') throw cause; // The fault is in a file.
         error = new GrapevineError(`The peer at ${this.url} cannot be reached.`, undefined, { cause });
       }
       deadline ??= Date.now() + RETRY_MILLIS;

@@ -2,8 +2,11 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
+import { appendFileSync, mkdtempSync, openAsBlob, rmSync, writeFileSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
 import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { Client, JobFailed } from 'grapevine-client';
 
@@ -289,3 +292,19 @@ test('a submission whose answer is lost stays one job', async t => {
 test('a wrong key is refused', async () => {
   await assert.rejects(new Client({ key: 'wrong' }).submit('mirror'), { name: 'GrapevineError', status: 401 });
 });
+
+for (const [size, isLone] of [[10, true], [10, false], [9 << 20, false]]) {
+  test(`a file of ${size} bytes that grows during its upload is named, ${isLone ? 'alone' : 'in a list'}`, async t => {
+    const folder = mkdtempSync(join(tmpdir(), 'upload-'));
+    t.after(() => rmSync(folder, { recursive: true }));
+    const path = join(folder, 'growing.log');
+    writeFileSync(path, randomBytes(size));
+    const file = new File([await openAsBlob(path)], 'growing.log');
+    const real = fetch;
+    t.mock.method(globalThis, 'fetch', (...request) => {
+      appendFileSync(path, 'more');
+      return real(...request);
+    });
+    await assert.rejects(client.submit('mirror', isLone ? file : [file]), /growing.log has changed while it was sent/);
+  });
+}

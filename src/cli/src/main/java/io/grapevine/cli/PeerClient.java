@@ -12,6 +12,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -196,6 +197,11 @@ final class PeerClient {
       // The timeout of a request would cover only the headers of the response.
       return http().sendAsync(request, body).get(TIMEOUT_SECONDS + uploadSeconds, TimeUnit.SECONDS);
     } catch (ExecutionException | TimeoutException failed) {
+      for (Throwable cause = failed; cause != null; cause = cause.getCause()) {
+        if (cause instanceof FileSystemException ofUpload) {
+          throw ofUpload;
+        }
+      }
       throw new IOException(
           "The peer at %s does not answer (%s). Check its address and its log."
               .formatted(target.url(), Objects.requireNonNullElse(failed.getCause(), failed)),

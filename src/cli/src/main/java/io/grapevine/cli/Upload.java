@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.data.Digest;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -14,8 +15,10 @@ import java.net.URLConnection;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublisher;
 import java.net.http.HttpRequest.BodyPublishers;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.security.DigestInputStream;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -90,12 +93,29 @@ record Upload(Terminal terminal, PeerClient peer, ProgressBar bar) {
     bar.expect(size);
     return size == 0
         ? BodyPublishers.noBody()
-        : BodyPublishers.fromPublisher(BodyPublishers.ofInputStream(() -> open(file)), size);
+        : BodyPublishers.fromPublisher(BodyPublishers.ofInputStream(() -> open(file, size)), size);
   }
 
-  private InputStream open(Path file) {
+  /**
+   * Opens a file for reading. A read fails if the file has changed, since the job would get a
+   * mixture.
+   */
+  private InputStream open(Path file, long size) {
     try {
-      return bar.track(Files.newInputStream(file));
+      FileTime modified = Files.getLastModifiedTime(file);
+      return new FilterInputStream(bar.track(Files.newInputStream(file))) {
+        @Override
+        public int read(byte[] buffer, int offset, int length) throws IOException {
+          int count = super.read(buffer, offset, length);
+          if (Files.size(file) != size || !Files.getLastModifiedTime(file).equals(modified)) {
+            throw new FileSystemException(
+                file.toString(),
+                null,
+                "The file has changed while it was sent. Finish writing it first.");
+          }
+          return count;
+        }
+      };
     } catch (IOException failed) {
       throw new UncheckedIOException(failed);
     }

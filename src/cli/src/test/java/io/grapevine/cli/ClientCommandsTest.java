@@ -12,6 +12,8 @@ import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.membership.Invitation;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.RandomAccessFile;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -588,6 +590,29 @@ class ClientCommandsTest {
   void endOfAnIdIsRefusedWithAWayToFindTheWholeOne() {
     assertThat(run("show 00a1b2c3")).isEqualTo(2);
     assertThat(user.err()).contains("whole id", "grapevine jobs 00a1b2c3");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"submit x @growing", "submit x video=@growing"})
+  void fileThatGrowsDuringItsUploadIsNamed(String command) throws IOException {
+    try (var file = new RandomAccessFile(home.resolve("growing").toFile(), "rw")) {
+      // The file is larger than the socket buffers, so the upload cannot end before the peer reads.
+      file.setLength(64 << 20);
+      answer("/api/v1/files/missing", 200, _ -> Map.of("digests", List.of("any")));
+      peer.createContext(
+          "/",
+          exchange -> {
+            try (exchange) {
+              file.setLength(file.length() + 1);
+              exchange.getRequestBody().transferTo(OutputStream.nullOutputStream());
+            }
+          });
+
+      assertThat(run(command)).isOne();
+    }
+    assertThat(user.err())
+        .contains("growing: The file has changed")
+        .doesNotContain("does not answer");
   }
 
   private static String digest(String content) {
