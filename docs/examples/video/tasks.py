@@ -26,5 +26,5 @@ def stamp(part: Path, logo: Path) -> Path:
 
 @task
 def join(parts: list[Path]) -> Path:
-    (job.folder / "list").write_text("".join(f"file '{part}'\n" for part in parts))
+    (job.folder / "list").write_text("".join(f"file '{part.relative_to(job.folder)}'\n" for part in parts))
     return ffmpeg("-f", "concat", "-safe", "0", "-i", "list", "-c", "copy", "video.mkv")

@@ -79,3 +79,21 @@ def store_all(values: list[Any]) -> dict[str, Any]:
 @task
 def trace(depth: int) -> str:
     return fan_out([trace.job(depth - 1)], bind) if depth else job.traceparent
+
+
+@task
+def locate(files: list[Path]) -> list[str]:
+    """Returns the folder of the job, followed by the paths of the files."""
+    return [str(it) for it in (job.folder, *files)]
+
+
+_kept_open: list[Any] = []
+
+
+@task
+def log_to_all(text: str) -> Path:
+    """Like a log handler that is never removed, this also writes to the files of earlier jobs."""
+    _kept_open.append((job.folder / "log").open("wb", buffering=0))
+    for file in _kept_open:
+        file.write(text.encode() * 200_000)
+    return job.folder / "log"

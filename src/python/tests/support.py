@@ -6,16 +6,19 @@ import os
 import socket
 import subprocess
 import sys
+import tempfile
 import threading
 import time
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
+from urllib.parse import unquote
 
 import httpx
 
 from grapevine import Client
+from grapevine._paths import PATHS
 from grapevine._pool import _START
 from grapevine._transport import complete
 
@@ -106,6 +109,13 @@ class Answer:
         assert self.response.status_code == 200, self.response.text
         return self.response.json()
 
+    @property
+    def files(self) -> list[Any]:
+        """The files of the result, each with a `Path` in place of its URI."""
+        assert self.response.headers["Content-Type"] == PATHS, self.response.text
+        files = json.loads(self.response.content.splitlines()[0])["files"]
+        return [it | {"path": Path(unquote(it["path"].removeprefix("file://")))} for it in files]
+
     def error(self, status: int = 500) -> str:
         assert self.response.status_code == status, self.response.text
         return str(self.response.json()["error"])
@@ -119,7 +129,7 @@ class Supervisor(Program):
         self.file.write_text(source)
         self.http = httpx.Client(timeout=PATIENCE, trust_env=False, verify=False)
         command = [sys.executable, "-c", _START.replace("_slot", "_supervisor"), str(self.file), *arguments]
-        super().__init__(command, folder, TMPDIR=str(folder), **variables)
+        super().__init__(command, folder, **variables)
 
     def connect(self) -> "Supervisor":
         ready = json.loads(self.expect('{"port"'))
@@ -143,8 +153,14 @@ class Supervisor(Program):
         return self.post_now(task, payload, media_type)
 
     def post_now(self, task: str, payload: Any, media_type: str = "application/json") -> httpx.Response:
-        content = payload if isinstance(payload, bytes) else json.dumps(payload)
-        headers = {"Content-Type": media_type, "Grapevine-Task": task}
+        self.workspace = Path(tempfile.mkdtemp(prefix="grapevine-job-", dir=self.folder))
+        body = payload if isinstance(payload, bytes) else json.dumps(payload).encode()
+        head: Any = {"folder": self.workspace.as_uri(), "mediaType": media_type, "files": [], "body": None}
+        if len(body) > 1 << 20:
+            (file := self.workspace / "input.bin").write_bytes(body)
+            head["body"], body = file.as_uri(), b""
+        content = json.dumps(head).encode() + b"\n" + body
+        headers = {"Content-Type": PATHS, "Grapevine-Task": task}
         return self.http.post(self.tasks[task]["path"], content=content, headers=headers)
 
     def polls(self, response: httpx.Response) -> Iterator[httpx.Response]:

@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+import shutil
 from pathlib import Path
 from typing import Any
 from unittest.mock import ANY
@@ -116,6 +117,22 @@ def test_file_that_is_overwritten_for_the_next_child_fails_the_job(inline: list[
         split.submit().result()
     with pytest.raises(ValueError, match="chunk has changed"):
         split()
+
+
+@pytest.mark.parametrize("size", [1, 2 << 20])
+def test_file_that_is_replaced_by_one_of_equal_size_and_time_fails_the_job(
+    inline: list[Any], tmp_path: Path, size: int
+) -> None:
+    for name in "ab":
+        (tmp_path / name).write_text(name * size)
+        os.utime(tmp_path / name, (1, 1))
+
+    @task
+    def split() -> list[Any]:
+        return fan_out(mirror.job(shutil.copy2(tmp_path / it, running.folder / "chunk")) for it in "ab")
+
+    with pytest.raises(JobFailed, match="chunk has changed"):
+        split.submit().result()
 
 
 @pytest.mark.parametrize("options", [{"priority": "HIGH"}, {"labels": {"a": "b"}}], ids=repr)

@@ -1,6 +1,7 @@
 """Tests of how arguments and results travel. They use the real encoding, and no other process."""
 
 import io
+import json
 import os
 import subprocess
 import sys
@@ -16,7 +17,6 @@ from typing import Annotated, Any, NamedTuple
 from urllib.parse import quote
 from uuid import UUID
 
-import httpx
 import numpy
 import pydantic
 import pytest
@@ -26,8 +26,9 @@ from pydantic.json_schema import SkipJsonSchema
 from grapevine import Client, GrapevineError, JobFailed, Task, job, task
 from grapevine._content import encode
 from grapevine._errors import Mismatch
-from grapevine._forms import ARGUMENTS, Body, packed, unpacked
+from grapevine._forms import ARGUMENTS, BINARY, FIELDS, JSON, Body, described_by
 from grapevine._signature import Signature
+from grapevine.testing import _in_memory
 from support import TESTS
 
 pytestmark = pytest.mark.usefixtures("inline")
@@ -116,15 +117,18 @@ def content(value: Any) -> Any:
 
 
 def plain_form(*fields: tuple[str, Any]) -> Body:
-    """Makes a form as a browser or curl does. A tuple is a file's name and content."""
-    parts = [(name, (None, it) if isinstance(it, str) else it) for name, it in fields]
-    request = httpx.Request("POST", "http://localhost", files=parts)
-    return unpacked(request.headers, request.read())
-
-
-def received(value: Body) -> Body:
-    body = packed(value)
-    return unpacked(httpx.Headers(body.headers()), b"".join(body))
+    """Returns what the peer makes of a form from a browser or curl. A tuple is a file's name and content."""
+    form, value = Body(FIELDS, []), {}
+    for name in dict(fields):
+        parts = [part for other, part in fields if other == name]
+        texts = [it if isinstance(it, str) else None for it in parts]
+        value[name] = texts if len(parts) > 1 else texts[0]
+        for index, part in enumerate(parts):
+            if isinstance(part, tuple):
+                place = (name, str(index)) if len(parts) > 1 else (name,)
+                form.files[place] = Body(BINARY, [part[1]], part[0])
+    form.pieces = [json.dumps(value).encode()]
+    return form
 
 
 @pytest.mark.parametrize(
@@ -260,11 +264,11 @@ def test_file_keeps_its_name(suffix: str, tmp_path: Path) -> None:
         ("ä" * 300 + ".gz", "ä" * 98 + ".gz"),
     ],
 )
-def test_name_of_an_upload_is_checked(name: str, checked: str, tmp_path: Path) -> None:
-    lone = unpacked({"content-disposition": f"inline; filename*=UTF-8''{quote(name)}"}, b"x")
-    for body in plain_form(("file", (name, b"x"))), lone:
-        file = function_of("file: Path").call(body, tmp_path)()["file"]
-        assert (file.parent.parent, file.name) == (tmp_path, checked)
+def test_name_in_a_header_is_checked(name: str, checked: str, tmp_path: Path) -> None:
+    body = described_by({"content-disposition": f"inline; filename*=UTF-8''{quote(name)}"})
+    body.pieces = [b"x"]
+    file = function_of("file: Path").call(body, tmp_path)()["file"]
+    assert (file.parent.parent, file.name) == (tmp_path, checked)
 
 
 @pytest.mark.parametrize("as_form", [False, True])
@@ -303,7 +307,7 @@ def test_submitter_cannot_name_a_file_of_the_worker(
     if as_form:
         payload.media_type = ARGUMENTS
     with pytest.raises(Mismatch, match="never the name"):
-        Signature(read).call(received(payload), tmp_path)
+        Signature(read).call(_in_memory(payload), tmp_path)
 
 
 def test_lone_path_takes_a_name_as_its_content(tmp_path: Path) -> None:
@@ -373,7 +377,7 @@ def test_waiting_job_stays_valid_when_a_parameter_is_added(
     parameters: str, arguments: Any, added: str, tmp_path: Path
 ) -> None:
     sent = function_of(parameters).payload(**arguments)
-    seen = function_of(parameters + added).call(received(sent), tmp_path)()
+    seen = function_of(parameters + added).call(_in_memory(sent), tmp_path)()
     assert content(seen) == content({**arguments, "added": 7} if added else arguments)
 
 
@@ -407,7 +411,6 @@ UPLOAD = (FILE.name, FILE.read_bytes())
         ),
         ("a: Note", [("a", '{"about": "ä"}')], [Note(about="ä")]),
         ("scan: Scan", [("theFile", UPLOAD)], [Scan(theFile=FILE)]),
-        ("a: list[Path]", [("$", '{"a": [null]}'), ("a/0", UPLOAD)], [[FILE]]),
     ],
 )
 def test_plain_form_fills_the_parameters(parameters: str, fields: Any, expected: Any, tmp_path: Path) -> None:
@@ -431,8 +434,8 @@ def test_plain_form_fills_the_parameters(parameters: str, fields: Any, expected:
         ("a: list[Path]", plain_form(("a", f'["{NAME}"]')), "never the name"),
         ("a: Path", plain_form(("a", UPLOAD), ("a", UPLOAD)), "path"),
         ("a: str", plain_form(("a", UPLOAD)), "string"),
-        ("a", plain_form(("$", '{"a": 1}'), ("a", UPLOAD)), "no place"),
-        ("a", plain_form(("$", "{}"), ("../a", UPLOAD)), "no place"),
+        ("a", Body(JSON, [b'{"a": 1}'], files={("a",): encode(FILE)}), "no place"),
+        ("a", Body(JSON, [b"{}"], files={("..", "a"): encode(FILE)}), "no place"),
         ("a", Body("application/json", [b"[" * 100_000]), "not JSON"),
     ],
 )
@@ -443,9 +446,12 @@ def test_payload_that_does_not_fit_is_a_mismatch(
         function_of(parameters).call(payload, tmp_path)
 
 
-def test_text_cannot_stand_in_the_place_of_a_file() -> None:
-    with pytest.raises(ValueError, match="needs a file name"):
-        plain_form(("$", '{"a": null}'), ("a", NAME))
+def test_folder_is_refused_with_advice() -> None:
+    advice = "tests is a folder; pass a list of its files, or an archive"
+    with pytest.raises(IsADirectoryError, match=advice):
+        mirror_of(Path).submit(TESTS)
+    with pytest.raises(JobFailed, match=advice):
+        task(name="folder")(lambda: [TESTS]).submit().result()
 
 
 def test_equal_values_give_equal_bytes_in_another_process(tmp_path: Path) -> None:
@@ -460,11 +466,6 @@ def test_equal_values_give_equal_bytes_in_another_process(tmp_path: Path) -> Non
     assert other == b"".join(encode([set("hgfedcba"), FILE]))
 
 
-def test_form_can_contain_another_form() -> None:
-    inner = b"".join(packed(encode({"value": [b"a"]})))
-    assert mirror_of(Any).submit([inner]).result() == [inner]
-
-
 def test_files_of_a_result_outlive_the_job_and_can_be_piped(tmp_path: Path) -> None:
     @task
     def split(text: str) -> list[Path]:
@@ -477,7 +478,7 @@ def test_files_of_a_result_outlive_the_job_and_can_be_piped(tmp_path: Path) -> N
         return glue.join(page.read_text() for page in pages)
 
     pages = split.submit("a b").result(folder=tmp_path)
-    assert (join(pages), sorted(tmp_path.glob("*/*/*"))) == ("a+b", pages)
+    assert (join(pages), sorted(tmp_path.glob("*/*"))) == ("a+b", pages)
     assert split.submit("a b").pipe("join").result() == "a+b"
     with pytest.raises(JobFailed, match="^pages: .* valid list"):
         mirror_of(Any).submit({"pages": pages, "glue": "-"}).pipe("join").result()

@@ -3,6 +3,7 @@
 import asyncio
 import json
 import os
+import sys
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -11,7 +12,9 @@ import httpx
 import pytest
 
 from grapevine import AsyncClient, Client, GrapevineError
-from peer_tasks import mirror
+from grapevine._content import encode
+from grapevine._forms import Layout, packed
+from peer_tasks import locate, mirror
 from support import PATIENCE, connections_of
 
 
@@ -31,7 +34,7 @@ def change_answers(client: Client, path: str, change: Callable[[Any], object]) -
     connections_of(client).event_hooks["response"].append(hook)
 
 
-def test_files_keep_their_names_each_in_its_own_folder(
+def test_files_of_one_name_keep_it_each_in_its_own_folder(
     either: Client, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -95,11 +98,12 @@ def test_timeout_of_an_upload_grows_with_its_size(client: Client, requests: list
 def test_save_makes_a_folder_of_a_value_with_files(either: Client, tmp_path: Path) -> None:
     (file := tmp_path / "result.json").write_text("text")
     folder = either.submit("mirror", {"pages": [file], "count": 1}).save(tmp_path / "out", PATIENCE)
+    (page,) = folder.glob("*/result.json")
     assert json.loads((folder / "result.json").read_text()) == {
-        "pages": ["file-00000/result.json"],
+        "pages": [f"{page.parent.name}/result.json"],
         "count": 1,
     }
-    assert (folder / "file-00000/result.json").read_text() == "text"
+    assert page.read_text() == "text"
 
 
 def test_async_client_downloads_all_files(either: Client) -> None:
@@ -114,7 +118,7 @@ def test_async_client_downloads_all_files(either: Client) -> None:
 def test_name_in_a_result_is_checked_and_its_link_is_ignored(client: Client, tmp_path: Path) -> None:
     change_answers(client, "/result", lambda it: it["files"][0].update(name="../../run.sh", url="/other"))
     (file,) = client.submit("mirror", [b"a"]).result(PATIENCE, folder=tmp_path)
-    assert (file.parents[2], file.name, file.read_text()) == (tmp_path, "run.sh", "a")
+    assert (file.parents[1], file.name, file.read_text()) == (tmp_path, "run.sh", "a")
 
 
 @pytest.mark.parametrize(
@@ -132,3 +136,63 @@ def test_unavailable_file_is_an_error_and_leaves_no_other_behind(
     with pytest.raises(GrapevineError, match=error):
         client.submit("mirror", [b"a", b"b"]).result(PATIENCE, folder=tmp_path)
     assert not list(tmp_path.iterdir())
+
+
+def test_files_of_a_value_lie_side_by_side_unless_their_names_collide(either: Client, tmp_path: Path) -> None:
+    (tmp_path / "other").mkdir()
+    files = [tmp_path / it for it in ("a.bam", "other/a.bai", "other/A.bam")]
+    for file in files:
+        file.write_text(file.name)
+    workspace, *inputs = map(Path, either.submit(locate, files).result(PATIENCE))
+    results = either.submit(mirror, files).result(PATIENCE, folder=tmp_path)
+    for folder, paths in (workspace, inputs), (tmp_path, results):
+        assert [(it.parents[1], it.name) for it in paths] == [(folder, it.name) for it in files]
+        assert paths[0].parent == paths[1].parent != paths[2].parent
+    assert [it.read_text() for it in results] == [it.name for it in files]
+
+
+def test_saved_result_overwrites_nothing(either: Client, tmp_path: Path) -> None:
+    (file := tmp_path / "a.txt").write_text("first")
+    first = either.submit(mirror, [file])
+    file.write_text("second")
+    second = either.submit(mirror, [file])
+    file.write_text("own")
+    saved = [it.result(PATIENCE, folder=tmp_path)[0] for it in (first, second)]
+    first.save(tmp_path, PATIENCE)
+    with pytest.raises(FileExistsError, match="use another folder"):
+        second.save(tmp_path, PATIENCE)
+    (listed,) = json.loads((tmp_path / "result.json").read_text())
+    assert [it.read_text() for it in (file, *saved, tmp_path / listed)] == ["own", "first", "second", "first"]
+
+
+@pytest.mark.parametrize("is_lone", [False, True])
+@pytest.mark.parametrize("size", [10, 100_000, 9 << 20])
+def test_file_that_grows_during_its_upload_is_named(
+    client: Client, tmp_path: Path, size: int, is_lone: bool
+) -> None:
+    (file := tmp_path / "growing.log").write_bytes(os.urandom(size))
+
+    def grow(request: httpx.Request) -> None:
+        if int(request.headers["Content-Length"]) >= size:
+            os.truncate(file, size + 1)
+
+    connections_of(client).event_hooks["request"].append(grow)
+    with pytest.raises(ValueError, match="growing.log has changed while it was sent"):
+        client.submit("mirror", file if is_lone else [file])
+
+
+def test_form_can_contain_another_form(client: Client) -> None:
+    inner = b"".join(packed(encode({"value": [b"a"]})))
+    assert mirror.submit([inner]).result(PATIENCE) == [inner]
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="Only Linux lists the open files of a process.")
+def test_result_that_its_task_leaves_open_is_not_changed_by_later_jobs(client: Client) -> None:
+    jobs = {text: client.submit("log-to-all", text) for text in "abc"}
+    for text, job in [*jobs.items()] * 2:
+        assert job.result(PATIENCE) == text.encode() * 200_000
+
+
+def test_files_after_a_name_that_is_taken_stay_with_it(tmp_path: Path) -> None:
+    paths = list(map(Layout(tmp_path).new_path, ["index", "0.ts", "index", "0.ts", "1.ts"]))
+    assert [it.parent for it in paths] == [paths[0].parent] * 2 + [paths[2].parent] * 3

@@ -4,7 +4,6 @@ import asyncio
 import contextlib
 import json
 import os
-import shutil
 import socket
 import sys
 import textwrap
@@ -16,8 +15,6 @@ from typing import Any
 import pytest
 
 from grapevine import job, task
-from grapevine._content import encode
-from grapevine._forms import packed, unpacked
 from grapevine._pool import Slot
 from support import PATIENCE, Answer, Gate, Supervisor
 
@@ -60,12 +57,11 @@ async def double_price(order: Order):
 
 @task
 def copy(file: Path):
-    print(file, end="")
     return file
 
 @task
-def on_disk(pages: list[Path]):
-    return [(it.name, it.stat().st_size) for it in job.folder.parent.rglob("*") if it.is_file()]
+def count(pages: list[Path]):
+    return len(pages)
 
 @task
 def reverse(data: bytes):
@@ -144,30 +140,16 @@ def test_bytes_are_raw_in_both_directions(shared: Supervisor, size: int) -> None
     assert (response.headers["Content-Type"], response.content) == ("application/octet-stream", data[::-1])
 
 
-def test_path_is_raw_keeps_its_media_type_and_is_deleted(shared: Supervisor) -> None:
-    data = bytes(range(256)) * 10_000
-    answer = shared.call("copy", data, "application/pdf; version=2")
-    assert (answer.response.headers["Content-Type"], answer.response.content) == ("application/pdf", data)
-    assert Path(answer.log).name == "input.pdf"
-    deadline = time.monotonic() + PATIENCE
-    while run(shared, f"return Path({answer.log!r}).parents[2].exists()").result:
-        assert time.monotonic() < deadline
-
-
-@pytest.mark.parametrize("size", [1, 3_000_000])
-def test_form_is_on_the_disk_only_as_its_files(shared: Supervisor, size: int, tmp_path: Path) -> None:
-    (file := tmp_path / "ä.txt").write_bytes(bytes(size))
-    form = packed(encode([file, file]))
-    assert shared.call("on-disk", b"".join(form), form.media_type).result == [["ä.txt", size]] * 2
-
-
-@pytest.mark.parametrize("size", [1, 3_000_000])
-def test_malformed_form_is_a_mismatch(shared: Supervisor, size: int) -> None:
-    form = packed(encode([bytes(size)]))
-    for content, media_type in (b"".join(form)[:-9], form.media_type), (b"".join(form), form.essence):
-        answer = shared.call("on-disk", content, media_type)
-        assert "not a valid form" in answer.error(422)
-        assert answer.response.json()["mismatch"] is True
+@pytest.mark.parametrize("size", [1, 10_000])
+def test_raw_body_becomes_one_file_with_the_suffix_of_its_media_type(shared: Supervisor, size: int) -> None:
+    data = bytes(range(256)) * size
+    (file,) = shared.call("copy", data, "application/pdf; version=2").files
+    assert (file["name"], file["mediaType"], file["path"].read_bytes()) == (
+        "input.pdf",
+        "application/pdf",
+        data,
+    )
+    assert [it for it in shared.workspace.rglob("*") if it.is_file()] == [file["path"]]
 
 
 def test_list_of_children_has_each_distinct_file_once(shared: Supervisor) -> None:
@@ -175,12 +157,11 @@ def test_list_of_children_has_each_distinct_file_once(shared: Supervisor) -> Non
         from grapevine import fan_out
         file = Path(__file__)
         large = [reverse.job(bytes(100_000)) for _ in range(2)]
-        return fan_out([copy.job(file), on_disk.job([file, file]), *large])
+        return fan_out([copy.job(file), count.job([file, file]), *large])
     """
-    response = run(shared, body).response
-    children = unpacked(response.headers, response.content)
-    assert [file.name for file in children.files.values()] == ["tasks.py", "bytes"]
-    lines = map(json.loads, b"".join(children).splitlines())
+    answer = run(shared, body)
+    assert [file["name"] for file in answer.files] == ["tasks.py", "bytes"]
+    lines = map(json.loads, answer.response.content.splitlines()[1:])
     assert [it["files"] for it in lines if "type" in it] == [
         {"": 0},
         {"/pages/0": 0, "/pages/1": 0},
@@ -190,7 +171,8 @@ def test_list_of_children_has_each_distinct_file_once(shared: Supervisor) -> Non
 
 
 def test_result_can_be_a_file_in_the_folder_of_the_job(shared: Supervisor) -> None:
-    assert run(shared, "file = job.folder / 'a.json'; file.write_text('[1]'); return file").result == [1]
+    (file,) = run(shared, "file = job.folder / 'a.json'; file.touch(); return file").files
+    assert (file["place"], file["path"]) == ("", shared.workspace / "a.json")
     assert "not a file" in run(shared, "return job.folder / 'a.json'").error()
 
 
@@ -210,6 +192,22 @@ def test_numpy_result_becomes_json(shared: Supervisor, value: str, expected: Any
 def test_result_that_cannot_be_sent_forbids_a_retry(shared: Supervisor, value: str) -> None:
     answer = run(shared, f"return {value}")
     assert "its result cannot be sent" in answer.error()
+    assert answer.response.json()["retry"] is False
+
+
+@pytest.mark.parametrize(
+    "value",
+    [
+        "file",
+        "{'a': [file]}",
+        "fan_out([copy.job(file)])",
+        "fan_out([copy.job(file), copy.job(file.absolute())])",
+        "fan_out([copy.job(file.absolute()), copy.job(file)])",
+    ],
+)
+def test_relative_path_in_a_result_or_a_child_is_refused_with_advice(shared: Supervisor, value: str) -> None:
+    answer = run(shared, f"from grapevine import fan_out; file = Path('tasks.py'); return {value}")
+    assert "tasks.py is relative" in answer.error() and "job.folder" in answer.error()
     assert answer.response.json()["retry"] is False
 
 
@@ -509,25 +507,14 @@ def test_only_refuses_an_unknown_task(start: Start) -> None:
     supervisor.expect("There is no task scrip. The tasks are script.")
 
 
-def test_cleaner_of_temporary_files_does_no_harm(shared: Supervisor) -> None:
-    run(shared, "pass")
-    for folder in shared.folder.glob("grapevine-*"):
-        shutil.rmtree(folder, ignore_errors=True)
-    assert shared.call("copy", b"abc", "text/plain").response.content == b"abc"
-    assert run(shared, "return (job.folder / 'note').write_text('abc')").result == 3
-
-
-def test_start_deletes_the_job_folders_of_dead_supervisors_only(start: Start, gate: Gate) -> None:
-    first = start(SCRIPT).connect()
-    first.post("script", function(f"wait_at({gate.port})"))
-    waiter, (folder,) = gate.accept(), first.folder.glob("grapevine-*")
-    start(SCRIPT).connect()
-    assert folder.exists()
-    first.process.kill()
-    first.process.wait()
+def test_workspace_that_a_cancelled_task_writes_again_is_deleted(shared: Supervisor, gate: Gate) -> None:
+    body = f"try: wait_at({gate.port})\nfinally: (job.folder / 'late').mkdir(parents=True)"
+    running, waiter = shared.post("script", function(body)), gate.accept()
+    shared.cancel(running)
     waiter.await_end()
-    start(SCRIPT).connect()
-    assert not folder.exists()
+    deadline = time.monotonic() + PATIENCE
+    while shared.workspace.exists():
+        assert time.monotonic() < deadline
 
 
 def test_django_is_set_up_and_a_dead_connection_is_replaced(start: Start, tmp_path: Path) -> None:
@@ -580,7 +567,6 @@ def test_slot_and_its_child_do_not_outlive_a_kill(start: Start, gate: Gate, vict
     waiter.connection.recv(1)
     if victim == "peer":
         supervisor.close()
-        assert not list(supervisor.folder.glob("grapevine-*"))
         assert "".join(supervisor.lines[1:]) == ""
     else:
         supervisor.process.kill()

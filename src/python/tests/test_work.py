@@ -1,15 +1,19 @@
 """Tests of the command `grapevine work`. A peer is slow to start, so one worker goes through all signals."""
 
+import asyncio
 import signal
 import subprocess
 import time
-from collections.abc import Callable
+from collections.abc import AsyncIterator, Callable
 from pathlib import Path
 from typing import Any
 
 import pytest
+import watchfiles
 
 from grapevine import Client, JobFailed
+from grapevine._supervisor import watch
+from peer_tasks import locate
 from support import ON_LOOPBACK, PATIENCE, Gate, Program, api, grapevine
 
 TASKS = """
@@ -50,6 +54,7 @@ def test_peer_offers_only_the_types_of_its_file(client: Client) -> None:
         "store",
         "store-all",
         "trace",
+        "locate",
     }
 
 
@@ -59,6 +64,30 @@ def test_peer_keeps_its_data_from_git_and_ignores_debug(peer: Program, client: C
     assert (peer.folder / "data/access.key").exists()
     assert subprocess.check_output(["git", "add", "-An", "data"], cwd=peer.folder, text=True) == ""
     assert not [line for line in peer.lines if " DEBUG " in line or " TRACE " in line]
+
+
+def test_workspace_is_in_the_data_folder_and_is_deleted(peer: Program, client: Client) -> None:
+    folder = Path(locate.submit([Path(__file__)]).result(PATIENCE)[0])
+    assert folder.is_relative_to(peer.folder / "data")
+    deadline = time.monotonic() + PATIENCE
+    while folder.exists():
+        assert time.monotonic() < deadline
+
+
+def test_reload_option_ignores_a_python_file_of_a_job(
+    peer: Program, client: Client, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    _, upload = locate.submit([Path(__file__)]).result(PATIENCE)
+    helper = str(peer.folder / "helper.py")
+    noticed: set[str] = set()
+
+    async def changes(*folders: Path, watch_filter: Any, **options: Any) -> AsyncIterator[object]:
+        noticed.update(it for it in (upload, helper) if watch_filter(watchfiles.Change.added, it))
+        yield noticed
+
+    monkeypatch.setattr(watchfiles, "awatch", changes)
+    asyncio.run(watch([], asyncio.Event()))
+    assert noticed == {helper}
 
 
 def test_error_of_a_node_script_is_its_message(tmp_path: Path) -> None:

@@ -8,12 +8,11 @@ import json
 import math
 import os
 import re
-import shutil
-import tempfile
 import time
 import uuid
 from collections import Counter, deque
 from collections.abc import AsyncGenerator, AsyncIterator, Callable, Iterable, Mapping, Sized
+from dataclasses import replace
 from pathlib import Path
 from typing import Any, Generic, TypeVar, cast
 from urllib.parse import quote
@@ -32,6 +31,7 @@ from grapevine._forms import (
     SMALL_BYTES,
     WITH_FILES,
     Body,
+    Layout,
     Place,
     base_name,
     described_by,
@@ -174,7 +174,8 @@ class AsyncClient:
             payload, key = payload.shareable(), key or str(uuid.uuid4())
             references = await self._references(payload.all_files(), {} if hashed is None else hashed)
             try:
-                answer = await self._post(path, packed(payload, references), key, query)
+                body = payload if Transport.stand_in else packed(payload, references)
+                answer = await self._post(path, body, key, query)
             except GrapevineError as error:
                 if not error.problem.endswith("unknown-file"):
                     raise
@@ -197,7 +198,7 @@ class AsyncClient:
             missing.update((await self._send("POST", "files/missing", question)).json()["digests"])
         for place, digest in digests.items():
             if digest in missing and (uses[digest] > 1 or files[place].size() > MAX_INLINE_BYTES):
-                await self._send("PUT", f"files/{digest}", Body(BINARY, files[place].pieces))
+                await self._send("PUT", f"files/{digest}", replace(files[place], media_type=BINARY, name=""))
                 missing.remove(digest)
         return {place: digest for place, digest in digests.items() if digest not in missing}
 
@@ -283,7 +284,9 @@ class AsyncClient:
         limits = httpx.Timeout(None if seconds == math.inf else seconds + storing, connect=min(10, seconds))
         request = {"method": method, "url": url, "headers": headers, "params": params}
         if Transport.stand_in:
-            return await self._io.compute(Transport.stand_in, httpx.Request(content=body, **request))
+            return await self._io.compute(
+                Transport.stand_in, httpx.Request(**request), body or Body(JSON, [])
+            )
         response = await self._io.send(body, extensions={"timeout": limits.as_dict()}, **request)
         if not (stream and response.is_success):
             try:
@@ -363,26 +366,25 @@ class AsyncJob(Generic[R]):
     async def _result_with_files(self, about: Any, parent: str | Path | None, deadline: float) -> Any:
         parent = Path(parent or running.folder)
         parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-        folder = Path(tempfile.mkdtemp(prefix="result-", dir=parent))
+        layout = Layout(parent)
         kept = set()
         try:
             if _is_composite(about):
-                value = await self._download_all(folder, deadline)
+                value = await self._download_all(layout, deadline)
             else:
                 lone = _described(about)
-                value = Upload(lone.new_path(folder), lone.is_nameless)
+                value = Upload(layout.new_path(lone.name_on_disk), lone.is_nameless)
                 await self._download("result", value.file, deadline)
             value = await self._io.compute(self._decoder.decode, value, "result", False)
-            kept = {path.parent.name for path in paths_in(value)}
+            kept = set(paths_in(value))
             return value
         finally:
-            for unused in [it for it in folder.iterdir() if it.name not in kept] if kept else [folder]:
-                shutil.rmtree(unused)
+            layout.delete_all_but(kept)
 
-    async def _download_all(self, folder: Path, deadline: float) -> Any:
+    async def _download_all(self, layout: Layout, deadline: float) -> Any:
         """Returns the result with an `Upload` in the place of each file."""
         listing = (await self._client._send("GET", f"{self._path}/result", deadline=deadline)).json()
-        return parse(await self._download_listed(listing, JSON, folder, deadline), folder)
+        return parse(await self._download_listed(listing, JSON, layout, deadline), layout)
 
     async def _payload(self, type: str, folder: Path) -> Body:
         """Returns the payload as a worker gets it, with its files below the folder."""
@@ -390,18 +392,18 @@ class AsyncJob(Generic[R]):
         if state["type"] != type:
             raise GrapevineError(f"Job {self.id} is of the task {state['type']}, and not of {type}.")
         body = described_by(await self._download("payload", folder / "payload", math.inf))
-        file = (folder / "payload").rename(body.new_path(folder))
+        file = (folder / "payload").rename(Layout(folder).new_path(body.name_on_disk))
         if body.essence != WITH_FILES or body.name:
             return Body(body.media_type, [file], body.name)
         listing = json.loads(file.read_bytes())
         file.unlink()
-        return await self._download_listed(listing, listing["mediaType"], folder, math.inf)
+        return await self._download_listed(listing, listing["mediaType"], Layout(folder), math.inf)
 
-    async def _download_listed(self, listing: Any, media_type: str, folder: Path, deadline: float) -> Body:
+    async def _download_listed(self, listing: Any, media_type: str, layout: Layout, deadline: float) -> Body:
         value = Body(media_type, [json.dumps(listing["json"]).encode()])
 
-        async def download(number: int) -> None:
-            entry = listing["files"][number]
+        digests: dict[Path, str] = {}
+        for entry in listing["files"]:
             file = Body(entry["mediaType"], [], base_name(entry["name"]))
             if entry.get("gone"):
                 raise GrapevineError(
@@ -409,11 +411,14 @@ class AsyncJob(Generic[R]):
                 )
             if not re.fullmatch("[0-9a-f]{64}", entry["digest"]):
                 raise GrapevineError(f"The file {file.name} of job {self.id} has a malformed digest.")
-            file.pieces = [path := file.new_path(folder, number)]
+            file.pieces = [path := layout.new_path(file.name_on_disk)]
             value.files[place_of(entry["place"])] = file
-            await self._download(f"files/{entry['digest']}", path, deadline)
+            digests[path] = entry["digest"]
 
-        await self._io.each(download, range(len(listing["files"])))
+        async def download(path: Path) -> None:
+            await self._download(f"files/{digests[path]}", path, deadline)
+
+        await self._io.each(download, digests)
         return value
 
     async def save(
@@ -422,7 +427,9 @@ class AsyncJob(Generic[R]):
         deadline = _deadline(timeout)
         target = Path(file).absolute()
         if _is_composite((await self._await_success(deadline, on_progress))["result"] or {}):
-            value = await self._download_all(target, deadline)
+            if (target / "result.json").exists():
+                raise FileExistsError(f"{file} has a result.json already. Delete it, or use another folder.")
+            value = await self._download_all(Layout(target), deadline)
             text = json.dumps(value, default=lambda it: it.file.relative_to(target).as_posix())
             await self._io.compute((target / "result.json").write_text, text)
         else:
@@ -511,7 +518,7 @@ def _digests(files: dict[Place, Body], hashed: dict[object, str]) -> dict[Place,
     def digest_of(file: Body) -> str:
         (path,) = file.pieces
         # Timestamps are coarse, so a file that has just changed may change again without a new one.
-        if isinstance(path, bytes) or (stat := path.stat()).st_mtime > time.time() - 2:
+        if isinstance(path, bytes) or (stat := path.stat()).st_ctime > time.time() - 2:
             return file.digest()
         version = path, stat.st_ino, stat.st_size, stat.st_mtime_ns, stat.st_ctime_ns
         return hashed.get(version) or hashed.setdefault(version, file.digest())

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, TypeVar, cast, overload
 
 from grapevine._content import to_json, with_files
-from grapevine._forms import CHILDREN, Body, Place, pointer_of
+from grapevine._forms import BINARY, CHILDREN, Body, Place, pointer_of
 from grapevine._options import as_members
 from grapevine._running import job
 
@@ -29,6 +29,7 @@ _OWN = {"timeout", "attempt_timeout", "delay", "max_attempts", "backoff", "deliv
 _INHERITED = {"priority", "labels"}
 # File times are coarse, so a younger file may change again without getting a new one.
 _SETTLED_SECONDS = 0.02
+_MAX_HASHED_BYTES = 1 << 20
 
 
 class Child(Generic[R]):
@@ -47,13 +48,19 @@ class _Version:
     """Notices that a child's file changes before it is sent."""
 
     def __init__(self, file: Body) -> None:
-        self.file, self.path = file, cast(Path, file.pieces[0])
-        self.is_young = abs(time.time() - self.path.stat().st_mtime) < _SETTLED_SECONDS
+        self.path = cast(Path, file.pieces[0])
+        stat = self.path.stat()
+        is_young = abs(time.time() - stat.st_ctime) < _SETTLED_SECONDS
+        self.is_hashed = is_young and stat.st_size <= _MAX_HASHED_BYTES
+        if is_young and not self.is_hashed:
+            time.sleep(_SETTLED_SECONDS)  # That is quicker than hashing the file twice.
         self.marks = self._marks()
 
     def _marks(self) -> object:
+        if self.is_hashed:
+            return Body(BINARY, [self.path]).digest()
         stat = self.path.stat()
-        return self.file.digest() if self.is_young else (stat.st_ino, stat.st_size, stat.st_mtime_ns)
+        return stat.st_ino, stat.st_size, stat.st_mtime_ns, stat.st_ctime_ns
 
     def check(self) -> None:
         if self._marks() != self.marks:
@@ -136,7 +143,9 @@ def _list_of(entries: list[tuple[dict[str, Any], Body]]) -> Body:
     for line, payload in entries:
         own = {}
         for place, file in payload.all_files().items():
-            index = own[pointer_of(place)] = indexes.setdefault((file.name, *file.pieces), len(indexes))
+            index = own[pointer_of(place)] = indexes.setdefault(
+                (file.name, file.relative_path, *file.pieces), len(indexes)
+            )
             files[(str(index),)] = file
         line = line | ({"files": own} if own else {})
         if payload.name:

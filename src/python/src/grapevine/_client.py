@@ -147,9 +147,9 @@ class Job(Generic[R]):
     ) -> R:
         """Waits for the result, and returns it as its task declares it. A lone file is otherwise bytes.
 
-        Each file keeps its name, in a folder of its own below `folder`. By default that is a temporary one,
-        which is deleted at this process's exit, or within a task `job.folder`. If retention has deleted a
-        file, this raises `GrapevineError` with the status 410.
+        The files keep their names, and lie side by side in a new folder below `folder`, unless their names
+        collide. By default `folder` is a temporary one, which is deleted at this process's exit, or within a
+        task `job.folder`. If retention has deleted a file, this raises `GrapevineError` with the status 410.
 
         `on_progress` gets each new percentage and message. Raises `JobFailed` if there is no result, and
         `TimeoutError` after `timeout` seconds, also if the peer is away. That does not cancel the job.
@@ -161,8 +161,9 @@ class Job(Generic[R]):
     ) -> Path:
         """Waits as `result` does, and streams the bytes of the result into a file.
 
-        For a value with files within it, `file` becomes a folder. That has each file in a folder of its own,
-        and `result.json`, which is the value with their relative paths.
+        For a value with files within it, `file` becomes a folder. That gets a new subfolder with the files,
+        and `result.json`, which is the value with their relative paths. If that exists already, this raises
+        `FileExistsError`.
         """
         return complete(self._calls.save(file, timeout, on_progress))
 

@@ -7,6 +7,7 @@ always give equal JSON, because the peer compares that when an idempotency key i
 import contextlib
 import dataclasses
 import inspect
+import io
 import json
 import mimetypes
 import os
@@ -28,7 +29,9 @@ def encode(value: Any) -> Body:
     splitter = _Splitter()
     rest = splitter.split(value, ())
     if (lone := splitter.files.get(())) is not None:
-        return Body(BINARY, lone.pieces) if lone.name == NAMELESS else lone
+        return (
+            Body(BINARY, lone.pieces) if lone.name == NAMELESS and isinstance(lone.pieces[0], bytes) else lone
+        )
     return with_files(JSON, _dump(rest), splitter.files)
 
 
@@ -107,7 +110,14 @@ def _read(file: Any) -> Body:
         if not data and file.tell() > 0:
             raise ValueError(f"the {type(file).__name__} is at its end, and would arrive empty; call seek(0)")
     name = getattr(file, "filename", None) or getattr(file, "name", "")
-    return _file(str(name) if isinstance(name, str | PurePath) else "", data)
+    body = _file(str(name) if isinstance(name, str | PurePath) else "", data)
+    if (
+        isinstance(getattr(file, "raw", file), io.FileIO)
+        and isinstance(name, str | Path)
+        and not os.path.isabs(name)
+    ):
+        body.relative_path = Path(name)
+    return body
 
 
 def _file(name: str, content: bytes | Path) -> Body:
@@ -231,7 +241,11 @@ def _check_aliases(value: Any) -> None:
 
 
 def _readable(file: Path) -> Body:
+    if file.is_dir():
+        raise IsADirectoryError(f"the path {file} is a folder; pass a list of its files, or an archive")
     if not file.is_file():
         raise FileNotFoundError(f"the path {file} is not a file")
     file.open("rb").close()
-    return _file(file.name, file.absolute())
+    body = _file(file.name, file.absolute())
+    body.relative_path = None if file.is_absolute() else file
+    return body

@@ -14,7 +14,7 @@ from typing import Any
 from pydantic import BaseModel, PydanticInvalidForJsonSchema, PydanticUserError, TypeAdapter, ValidationError
 
 from grapevine._errors import Mismatch
-from grapevine._forms import FIELDS, Body, Place, pointer_of
+from grapevine._forms import FIELDS, Body, Layout, Place, pointer_of
 
 Schema = dict[str, Any]
 _PATHS = {"path", "file-path", "directory-path"}
@@ -40,7 +40,7 @@ class Field:
     values: list[str | Upload]
 
 
-def parse(body: Body, folder: Path) -> Any:
+def parse(body: Body, layout: Layout) -> Any:
     """Returns a value with `Upload` and `Field` in it.
 
     The body is read as JSON whatever its media type says, since a command's output has none.
@@ -49,8 +49,8 @@ def parse(body: Body, folder: Path) -> Any:
         value = json.loads(b"".join(body))
     except (ValueError, RecursionError) as error:
         raise Mismatch(f"the content is not JSON: {error}") from None
-    for number, (place, file) in enumerate(body.files.items()):
-        put(value, place, as_upload(file, folder, number))
+    for place, file in body.files.items():
+        put(value, place, as_upload(file, layout))
     if body.essence == FIELDS and isinstance(value, dict):
         return {name: Field(it if isinstance(it, list) else [it]) for name, it in value.items()}
     return value
@@ -70,14 +70,13 @@ def put(value: Any, place: Place, file: object) -> None:
     raise Mismatch(f"the file {pointer_of(place)[:100]!r} has no place in the value")
 
 
-def as_upload(body: Body, folder: Path, number: int = 0) -> Upload:
-    """Writes the content below the folder, unless it is in a file already."""
+def as_upload(body: Body, layout: Layout) -> Upload:
+    """Writes the content to a file, unless it is in one already."""
     (content,) = body.pieces
-    if isinstance(content, Path):
-        file = content
+    if isinstance(content, bytes):
+        (file := layout.new_path(body.name_on_disk)).write_bytes(content)
     else:
-        file = body.new_path(folder, number)
-        file.write_bytes(content)
+        file = content
     return Upload(file, body.is_nameless)
 
 

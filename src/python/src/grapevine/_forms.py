@@ -10,17 +10,16 @@ from __future__ import annotations
 
 import hashlib
 import io
-import json
 import mimetypes
+import os
 import re
 import secrets
-from collections.abc import Iterator, Mapping
+import unicodedata
+from collections.abc import Iterator, Mapping, Set
 from dataclasses import dataclass, field, replace
+from email.message import Message
 from pathlib import Path
-from typing import IO, Any
 from urllib.parse import quote, unquote
-
-from python_multipart.multipart import MultipartParser, parse_options_header
 
 JSON = "application/json"
 BINARY = "application/octet-stream"
@@ -48,6 +47,10 @@ class Body:
     """The checked name if this is a file, which has exactly one piece."""
     files: dict[Place, Body] = field(default_factory=dict)
     """The files within this value. The pieces have null in their places."""
+    relative_path: Path | None = None
+    """The path of this file as it was given, if that depends on the working directory."""
+    versions: dict[Path, tuple[int, int]] = field(default_factory=dict, compare=False)
+    """The size and modification time that each piece on the disk had when it was first looked at."""
 
     @property
     def essence(self) -> str:
@@ -75,13 +78,18 @@ class Body:
         is_large = self.media_type == BINARY and not self.name and self.size() > SMALL_BYTES
         return replace(self, name=NAMELESS) if is_large else self
 
-    def new_path(self, folder: Path, number: int = 0) -> Path:
-        """Makes a folder for this file alone, and returns the absolute path that the file gets there."""
-        own = folder.absolute() / f"file-{number:05}"
-        own.mkdir(parents=True, exist_ok=True)
-        if self.is_nameless:
-            return own / f"input{mimetypes.guess_extension(self.essence) or ''}"
-        return own / self.name
+    @property
+    def name_on_disk(self) -> str:
+        return f"input{mimetypes.guess_extension(self.essence) or ''}" if self.is_nameless else self.name
+
+    def require_absolute_paths(self) -> None:
+        """Refuses a result or a child with a file that another job may have overwritten."""
+        for file in self.all_files().values():
+            if file.relative_path:
+                raise ValueError(
+                    f"the path {file.relative_path} is relative, and all jobs share the working directory;"
+                    " write the file into job.folder"
+                )
 
     def headers(self) -> dict[str, str]:
         headers = {"Content-Type": self.media_type, "Content-Length": str(self.size())}
@@ -91,7 +99,15 @@ class Body:
         return headers
 
     def size(self) -> int:
-        return sum(len(piece) if isinstance(piece, bytes) else piece.stat().st_size for piece in self.pieces)
+        return sum(len(piece) if isinstance(piece, bytes) else self._size(piece) for piece in self.pieces)
+
+    def _size(self, path: Path, descriptor: int | None = None) -> int:
+        """Raises ValueError if the file has changed, because its receiver would get a mixture or a part."""
+        stat = os.stat(path if descriptor is None else descriptor)
+        version = stat.st_size, stat.st_mtime_ns
+        if self.versions.setdefault(path, version) != version:
+            raise ValueError(f"{path} has changed while it was sent; finish writing it first")
+        return stat.st_size
 
     def digest(self) -> str:
         digest = hashlib.sha256()
@@ -102,8 +118,46 @@ class Body:
     def __iter__(self) -> Iterator[bytes]:
         for piece in self.pieces:
             with io.BytesIO(piece) if isinstance(piece, bytes) else piece.open("rb") as file:
-                while chunk := file.read(1 << 20):
+                while True:
+                    chunk = file.read(1 << 20)
+                    if isinstance(piece, Path):
+                        self._size(piece, file.fileno())
+                    if not chunk:
+                        break
                     yield chunk
+
+
+class Layout:
+    """Chooses the paths for the files of one value, by the same rule as the peer.
+
+    They lie side by side in a new folder. A name that is taken begins a further one.
+    """
+
+    def __init__(self, parent: Path) -> None:
+        self._parent = parent.absolute()
+        self._folders: list[Path] = []
+        self._taken: set[str] = set()
+
+    def new_path(self, name: str) -> Path:
+        # Some file systems ignore the case of a name and its Unicode normalization form.
+        key = unicodedata.normalize("NFC", name).casefold()
+        if not self._folders:
+            self._parent.mkdir(parents=True, exist_ok=True)
+            self._folders.append(self._parent / f"files-{secrets.token_hex(6)}")
+            self._folders[0].mkdir(0o700)
+        elif key in self._taken:
+            self._taken.clear()
+            self._folders.append(Path(f"{self._folders[0]}_{len(self._folders) + 1:06}"))
+            self._folders[-1].mkdir(0o700)
+        self._taken.add(key)
+        return self._folders[-1] / name
+
+    def delete_all_but(self, kept: Set[object]) -> None:
+        for folder in self._folders:
+            for unused in set(folder.iterdir()) - kept:
+                unused.unlink()
+            if not any(folder.iterdir()):
+                folder.rmdir()
 
 
 def base_name(path: str) -> str:
@@ -141,101 +195,11 @@ def packed(value: Body, references: Mapping[Place, str] = {}) -> Body:
 
 
 def described_by(headers: Mapping[str, str]) -> Body:
-    """Returns an empty body with the media type and file name of these headers, which are in Latin-1."""
+    """Returns an empty body with the media type and file name of these headers."""
     body, disposition = Body(headers.get("content-type", BINARY), []), headers.get("content-disposition", "")
     if exact := re.search(r";\s*filename\*=UTF-8''([^;\s]*)", disposition, re.IGNORECASE):
         body.name = base_name(unquote(exact[1]))
-    elif (plain := parse_options_header(disposition)[1].get(b"filename")) is not None:
-        body.name = base_name(plain.decode(errors="replace"))
+    else:
+        (parser := Message())["Content-Disposition"] = disposition
+        body.name = base_name(plain) if (plain := parser.get_filename()) else ""
     return body
-
-
-class Unpacker:
-    """Writes the files of an HTTP body to their final paths while it arrives.
-
-    Without a folder it keeps them in memory. It raises ValueError for a malformed form.
-    """
-
-    def __init__(self, headers: Mapping[str, str], folder: Path | None) -> None:
-        self.folder = folder
-        self.parts: list[tuple[str, Body]] = []
-        self.headers: dict[str, str] = {}
-        self.header_name = self.header_value = ""
-        self.output: IO[bytes] = io.BytesIO()
-        self.parser: MultipartParser | None = None
-        self.is_complete = False
-        whole = described_by(headers)
-        if whole.essence == FORM and not whole.name:
-            callbacks: Any = {name: getattr(self, name) for name in dir(self) if name.startswith("on_")}
-            boundary = parse_options_header(whole.media_type)[1].get(b"boundary", b"")
-            self.parser = MultipartParser(boundary, callbacks)
-        else:
-            self._begin("", whole, folder)
-
-    def write(self, chunk: bytes) -> None:
-        (self.parser or self.output).write(chunk)
-
-    def close(self) -> None:
-        self.output.close()
-
-    def finish(self) -> Body:
-        if not self.parser:
-            self.on_part_end()
-            return self.parts[0][1]
-        if not self.is_complete:
-            raise ValueError("the form ends before its last boundary")
-        if not self.parts or self.parts[0][0] != "$" or self.parts[0][1].name:
-            return self._fields()
-        if not all(part.name for _, part in self.parts[1:]):
-            raise ValueError("each part after $ needs a file name")
-        files = {tuple(map(unquote, name.split("/"))): part for name, part in self.parts[1:]}
-        return Body(JSON, self.parts[0][1].pieces, files=files)
-
-    def _fields(self) -> Body:
-        fields: dict[str, list[str | None]] = {}
-        files: dict[Place, Body] = {}
-        for name, part in self.parts:
-            values = fields.setdefault(name, [])
-            if part.name:
-                files[name, str(len(values))] = part
-            values.append(None if part.name else b"".join(part).decode())
-        return Body(FIELDS, [json.dumps(fields).encode()], files=files)
-
-    def _begin(self, name: str, part: Body, folder: Path | None) -> None:
-        self.output = part.new_path(folder, len(self.parts)).open("wb") if folder else io.BytesIO()
-        self.parts.append((name, part))
-
-    def on_header_field(self, data: bytes, start: int, end: int) -> None:
-        self.header_name += data[start:end].decode("latin-1")
-
-    def on_header_value(self, data: bytes, start: int, end: int) -> None:
-        self.header_value += data[start:end].decode("latin-1")
-
-    def on_header_end(self) -> None:
-        self.headers[self.header_name.lower()] = self.header_value
-        self.header_name = self.header_value = ""
-
-    def on_headers_finished(self) -> None:
-        name = parse_options_header(self.headers.get("content-disposition"))[1].get(b"name")
-        if len(self.parts) > MAX_FILES or name is None:
-            raise ValueError(f"a form may have {MAX_FILES} parts, and each needs a name")
-        part, self.headers = described_by(self.headers), {}
-        self._begin(name.decode(), part, self.folder if part.name else None)
-
-    def on_part_data(self, data: bytes, start: int, end: int) -> None:
-        self.output.write(data[start:end])
-
-    def on_part_end(self) -> None:
-        with self.output as output:
-            content = output.getvalue() if isinstance(output, io.BytesIO) else Path(output.name)
-        self.parts[-1][1].pieces = [content]
-
-    def on_end(self) -> None:
-        self.is_complete = True
-
-
-def unpacked(headers: Mapping[str, str], content: bytes) -> Body:
-    """Reads an HTTP body that is in memory, and keeps its files there."""
-    unpacker = Unpacker(headers, None)
-    unpacker.write(content)
-    return unpacker.finish()

@@ -91,12 +91,11 @@ class RunningJob:
 
     @property
     def folder(self) -> Path:
-        """A folder for this attempt's files, which the worker deletes once it has sent the result.
+        """A folder for this attempt's files, which the worker deletes when the attempt ends.
 
         Outside a job it is a temporary folder that lasts until the process ends.
         """
         if self._call:
-            self._call.folder.mkdir(parents=True, exist_ok=True)
             return self._call.folder
         return self._folder.get() or _temporary_folder(os.getpid())
 
@@ -149,7 +148,9 @@ def _result(value: Any, signature: Signature, call: Call) -> Body:
                     " another task that ends with fan_out, make that a child"
                 )
             check_files()
-        return value if isinstance(value, Body) else encode_result(value, signature.result)
+        result = value if isinstance(value, Body) else encode_result(value, signature.result)
+        result.require_absolute_paths()
+        return result
     except Exception as error:
         raise UnsendableResult(f"The task has returned, but its result cannot be sent: {error}.") from error
 

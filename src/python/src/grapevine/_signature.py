@@ -20,7 +20,7 @@ from pydantic import PydanticUserError, TypeAdapter
 from grapevine._content import encode, encode_arguments, is_open_file
 from grapevine._decoding import Decoder, as_upload, parse
 from grapevine._errors import Mismatch
-from grapevine._forms import ARGUMENTS, BINARY, JSON, PIPED, Body
+from grapevine._forms import ARGUMENTS, BINARY, JSON, PIPED, Body, Layout
 
 
 class Signature:
@@ -133,7 +133,7 @@ class Signature:
 
     def call(self, payload: Body, folder: Path) -> Callable[[], Any]:
         """Returns the function with its arguments, whose files are put into the folder. Raises `Mismatch`."""
-        named = self._arguments(payload, folder)
+        named = self._arguments(payload, Layout(folder))
         parameters = self._signature.parameters.values()
         leading = [
             named.pop(it.name, it.default)
@@ -142,18 +142,18 @@ class Signature:
         ]
         return lambda: self._function(*leading, **named)
 
-    def _arguments(self, payload: Body, folder: Path) -> dict[str, Any]:
+    def _arguments(self, payload: Body, layout: Layout) -> dict[str, Any]:
         first, is_json = self._decoders.get(self._first), not payload.is_form
         if first and (
             first.takes_raw(payload) or (first.is_file and self._is_single and is_json and self._required)
         ):
-            return self._decode({self._first: as_upload(payload, folder)}, is_json=False)
+            return self._decode({self._first: as_upload(payload, layout)}, is_json=False)
         if first and first.is_untyped and payload.name and payload.essence != JSON:
-            return self._decode({self._first: as_upload(payload, folder)}, is_json=False)
-        value: Any = parse(payload, folder) if payload.size() else None
+            return self._decode({self._first: as_upload(payload, layout)}, is_json=False)
+        value: Any = parse(payload, layout) if payload.size() else None
         if payload.media_type.endswith(PIPED):
             if first and first.is_file and is_json:
-                value, is_json = as_upload(payload, folder), False
+                value, is_json = as_upload(payload, layout), False
             if not first and value is not None:
                 raise Mismatch("payload: The task has no parameter for the result of another job")
             return self._decode({self._first: value} if first else {}, is_json)
@@ -173,7 +173,7 @@ class Signature:
                         return self._decode({self._first: value}, is_json)
                 raise
         if first.is_file and is_json:
-            return self._decode({self._first: as_upload(payload, folder)}, is_json=False)
+            return self._decode({self._first: as_upload(payload, layout)}, is_json=False)
         try:
             return self._decode({self._first: value}, is_json)
         except Mismatch:

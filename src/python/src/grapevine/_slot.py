@@ -23,6 +23,7 @@ from typing import Any
 from grapevine._forms import Body
 from grapevine._loading import load
 from grapevine._messages import LENGTH, Call, Description, Failure, Progress, Ready, frame
+from grapevine._paths import add_suffixes, link_open_files, write_result
 from grapevine._running import failure_of, hooks, job, run, trace_of
 from grapevine._tasks import Task, declared
 
@@ -57,7 +58,10 @@ class Slot:
         try:
             try:
                 self.is_running = True
-                return run(declared[call.task]._signature(), call, self.finish)
+                add_suffixes(call.payload, call.folder)
+                outcome = run(declared[call.task]._signature(), call, self.finish)
+                link_open_files(call.folder)
+                return outcome if isinstance(outcome, Failure) else write_result(outcome, call.folder)
             finally:
                 self.is_running = False
         except BaseException as error:

@@ -5,8 +5,9 @@ another after each reload. An empty line on stdin asks for a reload. The line `r
 stopped, so that the tasks may change. The end of stdin ends it with all its slots, so they never outlive
 the peer.
 
-The exchange is the contract of all endpoints, in docs/reference/work-types.md. A short job is answered at
-once. A longer one is answered with 202, and each poll then waits for the result or brings the latest log.
+The exchange is the contract of all endpoints, in docs/reference/work-types.md, except that files pass
+as paths. A short job is answered at once. A longer one is answered with 202, and each poll then waits for the
+result or brings the latest log.
 """
 
 import argparse
@@ -15,14 +16,16 @@ import contextlib
 import dataclasses
 import json
 import os
+import re
 import secrets
+import shutil
 import sys
 from http import HTTPStatus
 from pathlib import Path
 
-from grapevine import _folders
-from grapevine._forms import JSON, PIPED, Body, Unpacker, packed, unpacked
+from grapevine._forms import JSON, PIPED, Body
 from grapevine._messages import Call, Cause, Failure, Program
+from grapevine._paths import read_payload
 from grapevine._pool import (
     KILL_SECONDS,
     ImportFailed,
@@ -38,7 +41,7 @@ from grapevine._pool import (
 POLL_SECONDS = 0.5
 HEAD_SECONDS = 30
 MAX_TRACE_LENGTH = 50_000
-MAX_PAYLOAD_IN_MEMORY = 1 << 20
+WORKSPACE = re.compile(r"/tmp/grapevine-job-\d+/")  # This is in the path of each attempt's folder.
 
 # The status and the further members by which the peer tells the failures apart.
 ANSWERS: dict[Cause, tuple[int, dict[str, bool]]] = {
@@ -59,21 +62,9 @@ class Exchange:
         self.headers = {name.lower(): value.strip() for name, value in (line.split(":", 1) for line in lines)}
         self.reader, self.writer = reader, writer
         self.pool: Pool | None = None
-        self._unread = int(self.headers.get("content-length", 0))
 
-    async def read_piece(self) -> bytes:
-        piece = await self.reader.readexactly(min(self._unread, MAX_PAYLOAD_IN_MEMORY))
-        self._unread -= len(piece)
-        return piece
-
-    async def read(self, folder: Path) -> Body:
-        """Reads the payload. Another thread puts the files of a large one below the folder."""
-        if self._unread <= MAX_PAYLOAD_IN_MEMORY:
-            return unpacked(self.headers, await self.read_piece())
-        with contextlib.closing(Unpacker(self.headers, folder)) as unpacker:
-            while piece := await self.read_piece():
-                await asyncio.to_thread(unpacker.write, piece)
-            return await asyncio.to_thread(unpacker.finish)
+    async def read(self) -> bytes:
+        return await self.reader.readexactly(int(self.headers.get("content-length", 0)))
 
     def fail(self, failure: Failure, log: str = "") -> None:
         status, members = ANSWERS[failure.cause]
@@ -92,13 +83,8 @@ class Exchange:
         self.writer.write(self._head(status, Body(JSON, [content]).headers(), location) + content)
 
     async def deliver(self, result: Body) -> None:
-        try:
-            body = await asyncio.to_thread(packed, result) if result.files else result
-            headers = await asyncio.to_thread(body.headers) if result.files else body.headers()
-        except OSError as gone:
-            return self.fail(Failure(f"A file of the result is gone: {gone}", cause=Cause.BAD_RESULT))
-        self.writer.write(self._head(200, headers))
-        for chunk in body:
+        self.writer.write(self._head(200, result.headers()))
+        for chunk in result:
             self.writer.write(chunk)
             await self.writer.drain()
             await asyncio.sleep(0)  # drain lets no other exchange run while the peer reads fast enough.
@@ -150,29 +136,14 @@ class Endpoints:
 
     async def begin(self, pool: Pool, exchange: Exchange) -> None:
         task, job, attempt = (exchange.headers[f"grapevine-{it}"] for it in ("task", "job", "attempt"))
-        folder = run = None
-        try:
-            # An idle worker has no folder, so a cleaner of temporary files cannot take one away.
-            folder = _folders.create()
-            payload = await exchange.read(folder / "files")
-            payload.media_type += PIPED if "grapevine-piped" in exchange.headers else ""
-            trace = exchange.headers.get("traceparent", "")
-            run = pool.start(Call(task, job, int(attempt), folder / "files", payload, trace))
-            refusal = Failure(pool.obstacle, cause=Cause.NOT_STARTED)
-        except OSError as error:
-            refusal = Failure(f"the payload cannot be saved: {error}", cause=Cause.NOT_STARTED)
-        except ValueError as error:
-            refusal = Failure(f"the content is not a valid form: {error}", cause=Cause.MISMATCH)
-        finally:
-            if folder and not run:
-                delete(folder)
-        if run:
+        folder, payload = read_payload(await exchange.read())
+        payload.media_type += PIPED if "grapevine-piped" in exchange.headers else ""
+        trace = exchange.headers.get("traceparent", "")
+        if run := pool.start(Call(task, job, int(attempt), folder, payload, trace)):
             self.runs[location_of(run)] = run
             await self.poll(run, exchange)
         else:
-            while await exchange.read_piece():
-                pass  # The peer reads no answer before it has sent everything.
-            exchange.fail(refusal)
+            exchange.fail(Failure(pool.obstacle, cause=Cause.NOT_STARTED))
 
     async def poll(self, run: Run, exchange: Exchange) -> None:
         """Answers with the outcome if that comes soon, and otherwise with the news."""
@@ -210,19 +181,15 @@ class Endpoints:
     def forget(self, run: Run) -> None:
         if self.runs.pop(location_of(run), None):
             run.cancel()
-            run.outcome.add_done_callback(lambda _: delete(run.call.folder.parent))
-
-
-def delete(folder: Path) -> None:
-    """Deletes the folder of a job. With files that may take seconds, so another thread does it."""
-    if (folder / "files").exists():
-        in_background(asyncio.to_thread(_folders.delete, folder))
-    else:
-        _folders.delete(folder)
+            if run.is_cancelled:
+                # The peer deletes the folder now, but the task may write into it for five more seconds.
+                run.outcome.add_done_callback(
+                    lambda _: in_background(asyncio.to_thread(shutil.rmtree, run.call.folder, True))
+                )
 
 
 def location_of(run: Run) -> str:
-    return f"/runs/{run.call.folder.parent.name}"
+    return f"/runs/{run.call.folder.name}"
 
 
 async def work(endpoints: Endpoints) -> None:
@@ -251,7 +218,11 @@ async def watch(modules: list[str], changed: asyncio.Event) -> None:
 
     folders = {Path.cwd(), *(Path(it).absolute().parent for it in modules if it.endswith(".py"))}
     environments = [sys.prefix + os.sep] if Path.cwd() in Path(sys.prefix).parents else []
-    wanted = watchfiles.PythonFilter(ignore_paths=environments)
+    is_code = watchfiles.PythonFilter(ignore_paths=environments)
+
+    def wanted(change: watchfiles.Change, path: str) -> bool:
+        return not WORKSPACE.search(path) and is_code(change, path)
+
     for polls in None, True:  # The system may have too few watches for a large folder.
         try:
             async for _ in watchfiles.awatch(
@@ -300,15 +271,12 @@ def main() -> None:
     parser.add_argument("--reload", action="store_true")
     given = parser.parse_args()
     os.setsid()  # Signals from the terminal are for the peer, which lets running jobs finish.
-    _folders.delete_abandoned()
     pools = Pools(Program(given.modules, given.only, {}), given.concurrency, given.max_jobs)
     endpoints = Endpoints(pools, given.reload)
     try:
         asyncio.run(supervise(endpoints))
     except ImportFailed as failure:
         sys.exit(str(failure))
-    finally:
-        _folders.delete_own()
 
 
 if __name__ == "__main__":

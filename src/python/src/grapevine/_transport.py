@@ -34,7 +34,7 @@ class Transport:
     other's answers.
     """
 
-    stand_in: ClassVar[Callable[[httpx.Request], httpx.Response] | None] = None
+    stand_in: ClassVar[Callable[[httpx.Request, Body], httpx.Response] | None] = None
     """Answers in place of all peers, within `testing.inline`."""
 
     def __init__(self, url: str) -> None:

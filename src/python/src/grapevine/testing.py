@@ -15,7 +15,7 @@ from typing import Any
 
 import httpx
 
-from grapevine._forms import CHILDREN, JSON, NAMELESS, PIPED, Body, Place, place_of, pointer_of, unpacked
+from grapevine._forms import CHILDREN, JSON, NAMELESS, PIPED, Body, Place, place_of, pointer_of
 from grapevine._messages import Call, Cause, Failure
 from grapevine._running import run
 from grapevine._tasks import declared
@@ -48,8 +48,9 @@ class _InlinePeer:
         self._results: dict[str, Body] = {}
         self._files: dict[str, Body] = {}
 
-    def answer(self, request: httpx.Request) -> httpx.Response:
-        content = request.read()
+    def answer(self, request: httpx.Request, body: Body) -> httpx.Response:
+        payload = _in_memory(body)
+        content = b"".join(payload)
         match request.url.path.partition("/api/v1/")[2].split("/"):
             case ["jobs"] if request.method == "GET":
                 children = [it for it in reversed(self.jobs) if it["parent"] == request.url.params["parent"]]
@@ -61,7 +62,6 @@ class _InlinePeer:
                     202, json={"items": list(map(self._submit_json, json.loads(content)["jobs"]))}
                 )
             case ["queues", type, "jobs"]:
-                payload = unpacked(request.headers, content)
                 return httpx.Response(
                     202, json=self._submit(type, payload, request.url.params.get_list("after"))
                 )

@@ -157,9 +157,8 @@ class FailedJobIT {
   private Process startPythonWorker() throws IOException {
     Path libraries = Path.of("target/python").toAbsolutePath();
     assumeTrue(
-        System.getenv("GRAPEVINE_PYTHON") != null
-            || Files.exists(libraries.resolve("python_multipart")),
-        "needs: pip install --target target/python httpx pydantic python-multipart tqdm");
+        System.getenv("GRAPEVINE_PYTHON") != null || Files.exists(libraries.resolve("pydantic")),
+        "needs: pip install --target target/python httpx pydantic tqdm");
     Files.writeString(folder.resolve("tasks.py"), TASKS);
     var command =
         new ProcessBuilder(

@@ -3,13 +3,14 @@ package io.grapevine.cli;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Version;
 import io.grapevine.job.WorkType;
+import io.grapevine.work.PythonTasks;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.FileSystemException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import picocli.AutoComplete.GenerateCompletion;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -34,14 +35,14 @@ import tools.jackson.core.JacksonException;
 public final class GrapevineCommand {
   private final Terminal terminal;
   private final PeerClient peer;
-  private final Function<String[], Closeable> service;
+  private final BiFunction<String[], PythonTasks, Closeable> service;
 
   /**
    * Creates the command.
    *
    * @param service starts a peer with the given Spring arguments, and returns when it is ready
    */
-  public GrapevineCommand(Terminal terminal, Function<String[], Closeable> service) {
+  public GrapevineCommand(Terminal terminal, BiFunction<String[], PythonTasks, Closeable> service) {
     this.terminal = terminal;
     this.peer = new PeerClient(terminal);
     this.service = service;

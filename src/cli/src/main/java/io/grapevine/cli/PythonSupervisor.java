@@ -3,6 +3,7 @@ package io.grapevine.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.os.TaskEnvironment;
+import io.grapevine.work.PythonTasks;
 import io.grapevine.work.RunningCode;
 import java.io.Closeable;
 import java.io.IOException;
@@ -10,6 +11,7 @@ import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ExitCode;
 import sun.misc.Signal;
@@ -40,7 +42,15 @@ final class PythonSupervisor {
       List<Task> tasks,
       String version,
       @Nullable String failure,
-      @Nullable Step step) {}
+      @Nullable Step step) {
+    String urlOf(Task task) {
+      return "http://127.0.0.1:" + port + task.path();
+    }
+
+    PythonTasks forPeer() {
+      return new PythonTasks(tasks.stream().map(this::urlOf).collect(Collectors.toSet()));
+    }
+  }
 
   /**
    * A peer's work types are fixed, so for other tasks Python asks it to stop, and then to start

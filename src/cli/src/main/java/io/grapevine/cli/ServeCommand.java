@@ -1,12 +1,13 @@
 package io.grapevine.cli;
 
 import io.grapevine.membership.Invitation;
+import io.grapevine.work.PythonTasks;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Option;
@@ -22,7 +23,7 @@ import picocli.CommandLine.Unmatched;
     })
 final class ServeCommand implements Callable<Integer> {
   private final Terminal terminal;
-  private final Function<String[], Closeable> service;
+  private final BiFunction<String[], PythonTasks, Closeable> service;
 
   @Option(
       names = "--join",
@@ -31,7 +32,7 @@ final class ServeCommand implements Callable<Integer> {
 
   @Unmatched List<String> arguments = new ArrayList<>();
 
-  ServeCommand(Terminal terminal, Function<String[], Closeable> service) {
+  ServeCommand(Terminal terminal, BiFunction<String[], PythonTasks, Closeable> service) {
     this.terminal = terminal;
     this.service = service;
   }
@@ -53,7 +54,7 @@ final class ServeCommand implements Callable<Integer> {
       if (join) {
         new Joining(terminal, settings).join();
       }
-      var _ = service.apply(arguments.toArray(String[]::new));
+      var _ = service.apply(arguments.toArray(String[]::new), PythonTasks.NONE);
     } finally {
       GitIgnore.protect(settings);
     }

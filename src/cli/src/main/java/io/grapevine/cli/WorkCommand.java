@@ -1,13 +1,14 @@
 package io.grapevine.cli;
 
 import io.grapevine.job.WorkType;
+import io.grapevine.work.PythonTasks;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -32,7 +33,7 @@ import picocli.CommandLine.Unmatched;
     })
 final class WorkCommand implements Callable<Integer> {
   private final Terminal terminal;
-  private final Function<String[], Closeable> service;
+  private final BiFunction<String[], PythonTasks, Closeable> service;
 
   @Option(
       names = "--join",
@@ -71,7 +72,7 @@ final class WorkCommand implements Callable<Integer> {
 
   @Unmatched List<String> arguments = new ArrayList<>();
 
-  WorkCommand(Terminal terminal, Function<String[], Closeable> service) {
+  WorkCommand(Terminal terminal, BiFunction<String[], PythonTasks, Closeable> service) {
     this.terminal = terminal;
     this.service = service;
   }
@@ -97,7 +98,7 @@ final class WorkCommand implements Callable<Integer> {
       joining.join();
     }
     if (type != null) {
-      var _ = startPeer(withCommand(given, type), joining.hasJoined());
+      var _ = startPeer(withCommand(given, type), PythonTasks.NONE, joining.hasJoined());
       return ExitCode.OK;
     }
     List<String> words = new ArrayList<>(program);
@@ -107,11 +108,14 @@ final class WorkCommand implements Callable<Integer> {
       words.add("--reload");
     }
     PythonSupervisor.start(
-        terminal, words, python -> startPeer(withTasks(given, python), joining.hasJoined()));
+        terminal,
+        words,
+        python -> startPeer(withTasks(given, python), python.forPeer(), joining.hasJoined()));
     return ExitCode.OK;
   }
 
-  private Closeable startPeer(Settings given, boolean isOnlyWorker) throws IOException {
+  private Closeable startPeer(Settings given, PythonTasks tasks, boolean isOnlyWorker)
+      throws IOException {
     Settings settings = given.withDefault("grapevine.jobs.drain-limit", reload ? "10s" : "10m");
     if (isOnlyWorker) {
       // A worker needs no known ports, so several can share a machine.
@@ -121,7 +125,7 @@ final class WorkCommand implements Callable<Integer> {
               .withDefault("server.port", 0)
               .withDefault("grapevine.network.listen", "/ip4/0.0.0.0/tcp/0");
     }
-    Closeable peer = service.apply(settings.arguments().toArray(String[]::new));
+    Closeable peer = service.apply(settings.arguments().toArray(String[]::new), tasks);
     if (!isOnlyWorker) {
       new LocalPeer(terminal).remember(settings);
     }
@@ -175,7 +179,7 @@ final class WorkCommand implements Callable<Integer> {
       String prefix = "grapevine.http.endpoints[%s].".formatted(task.name());
       settings =
           settings
-              .withDefault(prefix + "url", "http://127.0.0.1:" + python.port() + task.path())
+              .withDefault(prefix + "url", python.urlOf(task))
               .withDefault(prefix + "headers.grapevine-task", task.name())
               .withDefault(prefix + "headers.authorization", "Bearer " + python.secret())
               .withDefault(prefix + "description", task.description())

@@ -48,7 +48,7 @@ public final class FakeTerminal {
             new PrintStream(err, true, UTF_8),
             isInteractive,
             showsProgress),
-        settings -> {
+        (settings, _) -> {
           starts.add(List.of(settings));
           return () -> {};
         });

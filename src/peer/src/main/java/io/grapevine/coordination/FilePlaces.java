@@ -13,12 +13,13 @@ import java.io.OutputStream;
 import java.io.OutputStreamWriter;
 import java.io.Reader;
 import java.io.Writer;
-import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import tools.jackson.core.JacksonException;
@@ -46,18 +47,24 @@ public final class FilePlaces {
     }
   }
 
+  /** Puts the files of one value on the disk, and returns their absolute paths in order. */
+  @FunctionalInterface
+  public interface Destination {
+    List<Path> layOut(List<FileEntry> files) throws IOException;
+  }
+
   /**
-   * Copies each file into a new folder of its own, and writes the JSON of the value with their
-   * absolute paths in their places.
+   * Saves the files of a value, and writes its JSON with their absolute paths in their places.
    *
    * @return the paths
    * @throws IllegalArgumentException if a file has no place
    */
-  public static Set<String> save(Content value, Path folder, OutputStream json) throws IOException {
+  public static Set<String> save(Content value, Destination destination, OutputStream json)
+      throws IOException {
+    List<FileEntry> files = value.files().stream().map(FilePlaces::withUsableName).toList();
+    Iterator<Path> copies = destination.layOut(files).iterator();
     Map<String, String> paths = new HashMap<>();
-    for (FileEntry file : value.files()) {
-      put(paths, file, save(file, folder).toString());
-    }
+    files.forEach(file -> put(paths, file, copies.next().toString()));
     Set<String> saved = Set.copyOf(paths.values());
     fill(
         value.files().isLone() ? Content.of(Content.JSON, "null".getBytes(UTF_8)) : value,
@@ -66,18 +73,14 @@ public final class FilePlaces {
     return saved;
   }
 
-  /** Copies a file into a new folder within this one, and returns its absolute path. */
-  public static Path save(FileEntry file, Path folder) throws IOException {
-    Path own = Files.createTempDirectory(folder, "file-").toAbsolutePath();
-    Path copy;
+  /** In the locale C, which containers often have, the text of a path can only be ASCII. */
+  private static FileEntry withUsableName(FileEntry file) {
     try {
-      copy = own.resolve(file.name());
+      var _ = Path.of(file.name());
+      return file;
     } catch (InvalidPathException _) {
-      // In the locale C, which containers often have, Java knows only names in ASCII.
-      copy = own.resolve(file.name().replaceAll("[^!-~]", "_"));
+      return file.named(file.name().replaceAll("[^ -~]", "_"));
     }
-    Files.copy(file.blob().bytes().stream(), copy);
-    return copy;
   }
 
   private static void put(Map<String, String> places, FileEntry file, String text) {

@@ -8,7 +8,6 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.LogPiece;
 import io.grapevine.job.Progress;
 import io.grapevine.job.data.Bytes;
-import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.peer.PeerId;
@@ -409,15 +408,7 @@ final class IncomingAttempt implements WorkStream.Receiver {
     /** A cached blob is checked now, while it can still be fetched at no cost to the job. */
     @Override
     public boolean has(Digest digest, long size) throws IOException {
-      try {
-        boolean isCached = cache.pin(digest, size);
-        if (isCached) {
-          open(digest, size).forEachPiece(_ -> {});
-        }
-        return isCached;
-      } catch (DamagedDataException _) {
-        return false;
-      }
+      return cache.pinIfIntact(digest, size);
     }
 
     @Override

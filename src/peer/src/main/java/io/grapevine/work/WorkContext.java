@@ -1,6 +1,7 @@
 package io.grapevine.work;
 
 import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.coordination.machine.Workspace;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
@@ -90,19 +91,16 @@ public interface WorkContext {
    */
   OutputStream output(String mediaType);
 
-  /**
-   * An empty folder for this attempt alone, which is created at the first call and deleted
-   * afterwards.
-   */
-  Path folder() throws IOException;
+  /** A folder for this attempt alone, which is created at the first call and deleted afterwards. */
+  default Path folder() throws IOException {
+    return workspace().folder();
+  }
+
+  /** Lays out the files of the payload in that folder, and collects those of the result. */
+  Workspace workspace();
 
   /** Takes the blobs of a result, so that they need not be copied when the handler returns. */
   FileFolder.Scope blobs();
-
-  /** Makes a file's bytes the result, if possible by moving the file away. */
-  default WorkResult resultFrom(Path file, String mediaType) throws IOException {
-    return new WorkResult(Content.of(mediaType, blobs().adopt(file)));
-  }
 
   /**
    * The payload as a JSON tree. For a large one, this waits until the worker has the memory.

@@ -2,6 +2,7 @@ package io.grapevine.work;
 
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
+import java.io.IOException;
 import java.time.Duration;
 
 /**
@@ -56,6 +57,11 @@ public final class WorkFailedException extends RuntimeException {
   /** Like {@link #throttled}, but only this job pauses. */
   public static WorkFailedException deferred(String detail) {
     return new WorkFailedException(Failure.transientFailure(FailureCode.DEFERRED, detail));
+  }
+
+  /** The worker cannot lay out the payload, as on a full disk. This does not use up an attempt. */
+  public static WorkFailedException unsavedPayload(IOException cause) {
+    return deferred("The worker cannot save the payload: " + cause.getMessage());
   }
 
   /**

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.grapevine.coordination.machine.FileLayout;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileList;
 import io.grapevine.job.data.JsonText;
@@ -32,7 +33,10 @@ class FilePlacesTest {
     ByteArrayOutputStream json = new ByteArrayOutputStream();
 
     Set<String> saved =
-        FilePlaces.save(value(shape.formatted(null, null), "/n/1", "/a~1b"), folder, json);
+        FilePlaces.save(
+            value(shape.formatted(null, null), "/n/1", "/a~1b"),
+            files -> FileLayout.save(files, folder),
+            json);
 
     JsonNode tree = JsonMapper.shared().readTree(json.toByteArray());
     assertThat(json.toString(UTF_8))
@@ -49,7 +53,8 @@ class FilePlacesTest {
   @Test
   void loneFileBecomesItsPath() throws IOException {
     ByteArrayOutputStream json = new ByteArrayOutputStream();
-    Set<String> saved = FilePlaces.save(value("", ""), folder, json);
+    Set<String> saved =
+        FilePlaces.save(value("", ""), files -> FileLayout.save(files, folder), json);
     assertThat(saved).map(JsonText::quoted).containsExactly(json.toString(UTF_8));
   }
 

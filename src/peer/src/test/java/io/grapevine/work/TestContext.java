@@ -1,16 +1,14 @@
 package io.grapevine.work;
 
 import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.coordination.machine.Workspace;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.PeerSettings;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.io.OutputStream;
 import java.io.StringWriter;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 
 /** A run without a runner, for tests of handlers. */
@@ -19,13 +17,30 @@ public record TestContext(
     Duration timeLeft,
     ByteArrayOutputStream written,
     StringWriter logged,
-    FileFolder files)
+    FileFolder files,
+    Workspace workspace)
     implements WorkContext {
 
   /** With a folder of its own. */
   public TestContext(
       Content payload, Duration timeLeft, ByteArrayOutputStream written, StringWriter logged) {
     this(payload, timeLeft, written, logged, PeerSettings.folder());
+  }
+
+  /** With a workspace in this folder. */
+  public TestContext(
+      Content payload,
+      Duration timeLeft,
+      ByteArrayOutputStream written,
+      StringWriter logged,
+      FileFolder files) {
+    this(
+        payload,
+        timeLeft,
+        written,
+        logged,
+        files,
+        new Workspace(files.of(Runs.assignment(3).attempt().job())));
   }
 
   /** With an empty log. */
@@ -56,11 +71,6 @@ public record TestContext(
   @Override
   public OutputStream output(String mediaType) {
     return written;
-  }
-
-  @Override
-  public Path folder() throws IOException {
-    return Files.createDirectories(files.root().resolve("handler"));
   }
 
   @Override

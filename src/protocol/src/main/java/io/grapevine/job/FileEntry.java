@@ -63,4 +63,9 @@ public record FileEntry(String place, String name, String mediaType, Blob blob) 
   public FileEntry at(String other) {
     return new FileEntry(other, name, mediaType, blob);
   }
+
+  /** The same file under another name. */
+  public FileEntry named(String other) {
+    return new FileEntry(place, other, mediaType, blob);
+  }
 }

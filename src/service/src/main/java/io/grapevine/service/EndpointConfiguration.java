@@ -5,6 +5,7 @@ import io.grapevine.service.settings.HttpProperties;
 import io.grapevine.service.settings.ProcessProperties;
 import io.grapevine.starter.HandlerSource;
 import io.grapevine.starter.settings.StartupException;
+import io.grapevine.work.PythonTasks;
 import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.command.CommandHandler;
 import io.grapevine.work.http.BoundedHttpClient;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
@@ -37,11 +39,12 @@ class EndpointConfiguration {
   }
 
   @Bean
-  HandlerSource grapevineEndpoints(HttpProperties http, BoundedHttpClient client) {
+  HandlerSource grapevineEndpoints(
+      HttpProperties http, BoundedHttpClient client, Optional<PythonTasks> python) {
     Map<URI, EndpointSlots> slots = new HashMap<>();
     return () ->
         http.endpoints().entrySet().stream()
-            .map(one -> endpoint(one.getKey(), one.getValue()))
+            .map(one -> endpoint(one.getKey(), one.getValue(), python.orElse(PythonTasks.NONE)))
             .map(
                 it ->
                     new HttpForwardHandler(
@@ -64,7 +67,8 @@ class EndpointConfiguration {
             .toList();
   }
 
-  private static HttpEndpoint endpoint(String name, HttpProperties.Endpoint configured) {
+  private static HttpEndpoint endpoint(
+      String name, HttpProperties.Endpoint configured, PythonTasks python) {
     String setting = "grapevine.http.endpoints." + name;
     String schema = configured.payloadSchema();
     String example = configured.example();
@@ -78,7 +82,8 @@ class EndpointConfiguration {
         Objects.requireNonNullElse(schema, "true"),
         configured.enforceSchema(),
         example == null && schema == null ? "{\"message\": \"hello\"}" : example,
-        configured.concurrency());
+        configured.concurrency(),
+        python.urls().contains(configured.url()));
   }
 
   /** The URL may hold a key, so it is not repeated when it is wrong. */

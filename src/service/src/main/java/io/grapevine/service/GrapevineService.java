@@ -1,6 +1,7 @@
 package io.grapevine.service;
 
 import io.grapevine.starter.Peer;
+import io.grapevine.work.PythonTasks;
 import java.io.Closeable;
 import java.security.Security;
 import java.util.List;
@@ -23,21 +24,23 @@ public class GrapevineService {
 
   /** Runs the service until the process is told to stop. */
   public static void main(String[] settings) {
-    var _ = start(settings);
+    var _ = start(settings, PythonTasks.NONE);
   }
 
   /**
    * Starts the service. Closing the result drains and stops it, so that it can be started again.
    */
-  public static Closeable start(String[] settings) {
+  public static Closeable start(String[] settings, PythonTasks tasks) {
     // Shorten the JDK's DNS cache from 30 s, since a name may resolve to peers that come and go.
     Security.setProperty("networkaddress.cache.ttl", "5");
     // The variables DEBUG and TRACE belong to the application beside this peer. --debug still
     // works.
     System.getProperties().putIfAbsent("debug", "false");
     System.getProperties().putIfAbsent("trace", "false");
-    ConfigurableApplicationContext context =
-        SpringApplication.run(GrapevineService.class, settings);
+    SpringApplication application = new SpringApplication(GrapevineService.class);
+    application.addInitializers(
+        it -> it.getBeanFactory().registerSingleton("grapevinePythonTasks", tasks));
+    ConfigurableApplicationContext context = application.run(settings);
     Peer peer = context.getBean(Peer.class);
     Thread hook = new Thread(() -> hurryAtNextSignal(peer));
     Runtime.getRuntime().addShutdownHook(hook);

@@ -11,14 +11,16 @@ public interface JobResult {
 
   /**
    * Reads the result as JSON, with the mapper that payloads use. Each {@link Path} in it is a copy
-   * of a file, in a temporary folder that lasts until this process ends.
+   * of a file, in a temporary folder that lasts until this process ends. Within a handler, it is
+   * below {@link JobContext#folder}.
    *
    * @throws tools.jackson.core.JacksonException if the result is not JSON or does not fit the type
    */
   <T> T as(Class<T> type);
 
   /**
-   * Like {@link #as(Class)}, but saves each file in a new folder within this one.
+   * Like {@link #as(Class)}, but saves the files side by side in a new folder within this one.
+   * Files whose names collide get further folders, and nothing is overwritten.
    *
    * @throws java.io.UncheckedIOException if a file cannot be saved
    */

@@ -10,6 +10,7 @@ import io.grapevine.client.ScheduleInfo;
 import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Schedule;
+import io.grapevine.coordination.machine.FileLayout;
 import io.grapevine.coordination.machine.TemporaryFolders;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Content;
@@ -17,6 +18,7 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.Job;
 import io.grapevine.job.Outcome;
 import io.grapevine.work.WorkContext;
+import io.grapevine.work.runner.CurrentJob;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -119,13 +121,22 @@ final class ClientViews {
     @Override
     public <T> T as(Class<T> type) {
       return payloads.readValue(
-          content, payloads.json().constructType(type), TemporaryFolders::create);
+          content,
+          payloads.json().constructType(type),
+          files -> FileLayout.save(files, usualFolder()));
     }
 
     @Override
     public <T> T as(Class<T> type, Path folder) {
       return payloads.readValue(
-          content, payloads.json().constructType(type), () -> Files.createDirectories(folder));
+          content,
+          payloads.json().constructType(type),
+          files -> FileLayout.save(files, Files.createDirectories(folder)));
+    }
+
+    private static Path usualFolder() throws IOException {
+      Optional<CurrentJob> running = CurrentJob.get();
+      return running.isPresent() ? running.get().context().folder() : TemporaryFolders.root();
     }
 
     @Override
@@ -153,7 +164,7 @@ final class ClientViews {
     @Override
     public <T> T as(Class<T> type) {
       JobResult found = child.failure() == null ? result.get() : null;
-      if (found == null || !(type == Path.class || Content.isJson(found.mediaType()))) {
+      if (found == null || !(PathModule.isFile(type) || Content.isJson(found.mediaType()))) {
         throw new IllegalStateException(
             "Item %s has no JSON result. %s".formatted(index(), failure().orElse("")));
       }

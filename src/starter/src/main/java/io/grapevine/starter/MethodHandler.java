@@ -18,6 +18,7 @@ import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
+import io.grapevine.job.FileEntry;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Requirements;
@@ -142,6 +143,8 @@ final class MethodHandler implements WorkHandler {
     require(cron == null || payloads.isEmpty(), "it has a cron expression, so it gets no payload");
     require(cron == null || Schedule.isName(type.name()), "its name is too long for a schedule");
     requireSynchronous(method, beanType);
+    Stream.of(method.getParameterTypes()).forEach(PathModule::requireNoStream);
+    PathModule.requireNoStream(method.getReturnType());
     this.payloadType = payloads.isEmpty() ? null : json.json().constructType(payloads.getFirst());
     this.payloadSchema = payloadType == null ? "{}" : json.schema(payloadType);
   }
@@ -302,14 +305,17 @@ final class MethodHandler implements WorkHandler {
                         : json.read(
                             context.job().payload(),
                             requireNonNull(payloadType),
-                            () -> folderFor(context.job())))
+                            files -> layOut(files, context.job())))
             .toArray();
     return invocable.invoke(bean, arguments);
   }
 
-  private static Path folderFor(WorkContext job) throws IOException {
-    job.blobs().requireRoom(job.payload().size());
-    return job.folder();
+  private static List<Path> layOut(List<FileEntry> files, WorkContext job) {
+    try {
+      return job.workspace().layOut(files);
+    } catch (IOException failed) {
+      throw WorkFailedException.unsavedPayload(failed);
+    }
   }
 
   private static WorkResult listOf(FanOut list) {
@@ -322,7 +328,7 @@ final class MethodHandler implements WorkHandler {
   }
 
   private static Child childOf(JobBuilder job, boolean isLast, @Nullable String resultsIn) {
-    JobRequest request = ((PeerJobBuilder) job).request().completed();
+    JobRequest request = ((PeerJobBuilder) job).asChild().completed();
     JobOptions others =
         request.options().toBuilder()
             .timeout(null)
@@ -355,8 +361,11 @@ final class MethodHandler implements WorkHandler {
           : new WorkResult(json.writeResult(returned));
     } catch (JacksonException unwritable) {
       // The work is done, so it must not be repeated.
-      throw WorkException.permanent("The handler's result cannot be written as JSON.")
+      throw WorkException.permanent(
+              "The handler's result cannot be written as JSON: " + unwritable.getOriginalMessage())
           .causedBy(unwritable);
+    } catch (IllegalArgumentException unreadable) {
+      throw WorkException.permanent(String.valueOf(unreadable.getMessage()));
     }
   }
 

@@ -3,42 +3,93 @@ package io.grapevine.starter;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
+import io.grapevine.client.WorkException;
 import io.grapevine.coordination.machine.ForeignFile;
+import io.grapevine.coordination.machine.Workspace;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.FileList;
 import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.JsonText;
+import io.grapevine.work.runner.CurrentJob;
+import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.RandomAccessFile;
+import java.io.Reader;
+import java.io.Writer;
 import java.net.URLConnection;
+import java.nio.channels.Channel;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import org.springframework.core.io.InputStreamSource;
+import org.springframework.util.Assert;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.DeserializationConfig;
 import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.KeyDeserializer;
 import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.deser.ValueDeserializerModifier;
 import tools.jackson.databind.deser.std.StdScalarDeserializer;
 import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.ser.std.StdScalarSerializer;
 
 /**
- * Lets Jackson treat each {@link Path} as a file that travels with its value. Each call brings its
- * {@link Written} or {@link Arrived} as an attribute.
+ * Lets Jackson treat each {@link Path} and {@link File} as a file that travels with its value. Each
+ * call brings its {@link Written} or {@link Arrived} as an attribute.
  */
 final class PathModule extends SimpleModule {
+  /**
+   * Jackson would send only the name of these or nothing, and would open any file that a client
+   * names.
+   */
+  private static final List<Class<?>> STREAMS =
+      List.of(
+          InputStream.class,
+          OutputStream.class,
+          Reader.class,
+          Writer.class,
+          RandomAccessFile.class,
+          Channel.class,
+          InputStreamSource.class);
+
+  private static final String NO_KEY =
+      "A file cannot be the key of a map. Use its name as a String";
+
   /**
    * The paths that a value has. Each is written as a marker, because a generator that buffers does
    * not know its place.
    */
   static final class Written {
     private final Map<String, Path> byMarker = new HashMap<>();
+
+    /**
+     * Refuses a result or a child with a relative path. All jobs share the working directory, so
+     * another one may have overwritten that file.
+     */
+    void requireAbsolute() {
+      for (Path path : byMarker.values()) {
+        if (!path.isAbsolute()) {
+          throw WorkException.permanent(
+              "The path %s is relative, and all jobs share the working directory. Write the file into job.folder()."
+                  .formatted(path));
+        }
+      }
+    }
 
     /** The content for the JSON that was written. */
     Content content(byte[] json) throws IOException {
@@ -68,8 +119,9 @@ final class PathModule extends SimpleModule {
     private static FileEntry entry(String place, Path path) throws IOException {
       String name = String.valueOf(path.getFileName());
       String mediaType = URLConnection.guessContentTypeFromName(name);
-      return new FileEntry(
-          place, name, requireNonNullElse(mediaType, Content.BINARY), ForeignFile.read(path));
+      Optional<Workspace> workspace = CurrentJob.get().map(it -> it.context().workspace());
+      Blob blob = workspace.isPresent() ? workspace.get().read(path) : ForeignFile.read(path);
+      return new FileEntry(place, name, requireNonNullElse(mediaType, Content.BINARY), blob);
     }
   }
 
@@ -78,30 +130,86 @@ final class PathModule extends SimpleModule {
 
   PathModule() {
     super("grapevine-paths");
-    addSerializer(
-        Path.class,
-        new StdScalarSerializer<>(Path.class) {
+    addFileType(Path.class, path -> path, path -> path);
+    addFileType(File.class, File::toPath, Path::toFile);
+    STREAMS.forEach(type -> addSerializer(type, refusal(adviceFor(type))));
+    setDeserializerModifier(
+        new ValueDeserializerModifier() {
           @Override
-          public void serialize(Path path, JsonGenerator out, SerializationContext context) {
+          public ValueDeserializer<?> modifyDeserializer(
+              DeserializationConfig config,
+              BeanDescription.Supplier bean,
+              ValueDeserializer<?> usual) {
+            requireNoStream(bean.getBeanClass());
+            return usual;
+          }
+        });
+  }
+
+  /**
+   * Throws an {@link IllegalArgumentException} with advice if this type is a stream or a resource.
+   */
+  static void requireNoStream(Class<?> type) {
+    Assert.isTrue(
+        STREAMS.stream().noneMatch(it -> it.isAssignableFrom(type)), () -> adviceFor(type));
+  }
+
+  private static String adviceFor(Class<?> type) {
+    return "A stream or resource (%s) cannot travel with a job. Save it as a file, and use its Path"
+        .formatted(type.getName());
+  }
+
+  private static ValueSerializer<Object> refusal(String advice) {
+    return new ValueSerializer<>() {
+      @Override
+      public void serialize(Object value, JsonGenerator out, SerializationContext context) {
+        context.reportMappingProblem(advice);
+      }
+    };
+  }
+
+  private <T> void addFileType(
+      Class<T> type, Function<T, Path> toPath, Function<Path, T> fromPath) {
+    addKeySerializer(type, refusal(NO_KEY));
+    addKeyDeserializer(
+        type,
+        new KeyDeserializer() {
+          @Override
+          public Object deserializeKey(String key, DeserializationContext context) {
+            return context.reportInputMismatch(type, NO_KEY);
+          }
+        });
+    addSerializer(
+        type,
+        new StdScalarSerializer<>(type) {
+          @Override
+          public void serialize(T file, JsonGenerator out, SerializationContext context) {
             String marker = UUID.randomUUID().toString();
             if (context.getAttribute(Written.class) instanceof Written written) {
-              written.byMarker.put(marker, path);
+              written.byMarker.put(marker, toPath.apply(file));
             }
             out.writeString(marker);
           }
         });
     addDeserializer(
-        Path.class,
-        new StdScalarDeserializer<Path>(Path.class) {
+        type,
+        new StdScalarDeserializer<T>(type) {
           @Override
-          public Path deserialize(JsonParser in, DeserializationContext context) {
+          public T deserialize(JsonParser in, DeserializationContext context) {
             String text = in.getValueAsString("");
             return context.getAttribute(Arrived.class) instanceof Arrived(var isCopy)
                     && isCopy.test(text)
-                ? Path.of(text)
+                ? fromPath.apply(Path.of(text))
                 : context.reportInputMismatch(
-                    this, "A Path takes an uploaded file, and never the name of one");
+                    this,
+                    "A %s takes an uploaded file, and never the name of one",
+                    type.getSimpleName());
           }
         });
+  }
+
+  /** Whether values of this class travel as files. */
+  static boolean isFile(Class<?> type) {
+    return Path.class.isAssignableFrom(type) || type == File.class;
   }
 }

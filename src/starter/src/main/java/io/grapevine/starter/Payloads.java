@@ -6,6 +6,7 @@ import io.grapevine.coordination.FilePlaces;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
 import java.io.ByteArrayOutputStream;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigDecimal;
@@ -101,9 +102,10 @@ final class Payloads {
    * @throws IllegalArgumentException if Jackson cannot write the value or finds nothing in it, or
    *     if one of its files cannot be read
    */
-  Content write(@Nullable Object value) {
+  Content write(@Nullable Object value, PathModule.Written paths) {
     try {
-      return write(value, json.writer(SerializationFeature.FAIL_ON_EMPTY_BEANS));
+      return content(
+          write(value, json.writer(SerializationFeature.FAIL_ON_EMPTY_BEANS), paths), paths);
     } catch (JacksonException unwritable) {
       throw new IllegalArgumentException(
           "The value cannot be written as JSON: " + unwritable.getOriginalMessage(), unwritable);
@@ -111,18 +113,26 @@ final class Payloads {
   }
 
   Content writeResult(@Nullable Object value) {
-    return write(value, json.writer());
+    PathModule.Written paths = new PathModule.Written();
+    byte[] text = write(value, json.writer(), paths);
+    paths.requireAbsolute();
+    return content(text, paths);
   }
 
-  private static Content write(@Nullable Object value, ObjectWriter writer) {
+  private static byte[] write(
+      @Nullable Object value, ObjectWriter writer, PathModule.Written paths) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    PathModule.Written paths = new PathModule.Written();
+
     try (JsonGenerator out =
         writer.withAttribute(PathModule.Written.class, paths).createGenerator(bytes)) {
       write(value, out);
     }
+    return bytes.toByteArray();
+  }
+
+  private static Content content(byte[] text, PathModule.Written paths) {
     try {
-      return paths.content(bytes.toByteArray());
+      return paths.content(text);
     } catch (IOException unreadable) {
       throw new IllegalArgumentException(
           "A file of the value cannot be read: " + unreadable.getMessage(), unreadable);
@@ -217,9 +227,9 @@ final class Payloads {
   /**
    * @throws IllegalArgumentException if the payload does not fit, or nothing of it arrives
    */
-  @Nullable Object read(Content payload, JavaType type, Folder folder) {
+  @Nullable Object read(Content payload, JavaType type, FilePlaces.Destination files) {
     try {
-      Object value = readValue(payload, type, folder);
+      Object value = readValue(payload, type, files);
       Assert.isTrue(
           !isEmptied(payload, value),
           () ->
@@ -232,16 +242,10 @@ final class Payloads {
     }
   }
 
-  /** Makes the folder for the files of a value. It is only asked if there are any. */
-  @FunctionalInterface
-  interface Folder {
-    Path get() throws IOException;
-  }
-
   /** Reads a value, with a copy of each file. A raw body counts as a file if a path is wanted. */
   @SuppressWarnings("TypeParameterUnusedInFormals") // as in Jackson
-  <T> T readValue(Content content, JavaType type, Folder folder) {
-    boolean wantsFile = type.hasRawClass(Path.class);
+  <T> T readValue(Content content, JavaType type, FilePlaces.Destination files) {
+    boolean wantsFile = PathModule.isFile(type.getRawClass());
     Content value =
         wantsFile && content.files().isEmpty() && !content.isJson()
             ? Content.ofFile(FileEntry.NAMELESS, content.mediaType(), content.body())
@@ -256,7 +260,7 @@ final class Payloads {
     }
     try {
       ByteArrayOutputStream withPaths = new ByteArrayOutputStream();
-      paths.addAll(FilePlaces.save(value, folder.get(), withPaths));
+      paths.addAll(FilePlaces.save(value, files, withPaths));
       return reader.readValue(withPaths.toByteArray());
     } catch (IOException failed) {
       throw new UncheckedIOException(
@@ -271,7 +275,7 @@ final class Payloads {
 
   private boolean isEmptied(Content payload, @Nullable Object value) {
     try {
-      return !(value instanceof Path)
+      return !(value instanceof Path || value instanceof File)
           && isEmptied(json.readTree(payload.bytes().stream()), json.valueToTree(value));
     } catch (JacksonException _) {
       return false; // A type that cannot be written cannot be compared.
@@ -321,7 +325,7 @@ final class Payloads {
     }
     if (raw.isEnum()) {
       schema.set("enum", json.valueToTree(raw.getEnumConstants()));
-    } else if (raw == Path.class) {
+    } else if (PathModule.isFile(raw)) {
       schema.put("type", "string").put("format", "binary");
     } else if (SCALARS.containsKey(raw)) {
       schema.put("type", SCALARS.get(raw));

@@ -39,6 +39,7 @@ final class PeerJobBuilder implements JobBuilder {
   private final List<Requirement> hard = new ArrayList<>();
   private final List<Requirement> soft = new ArrayList<>();
   private @Nullable String idempotencyKey;
+  private PathModule.@Nullable Written paths;
 
   PeerJobBuilder(PeerJobClient client, JobRequest defaults) {
     this.client = client;
@@ -54,6 +55,20 @@ final class PeerJobBuilder implements JobBuilder {
   /** The request, once the application's interceptors have had their turn. */
   JobRequest intercepted() {
     client.interceptors().forEach(it -> it.beforeSubmit(defaults.type().name(), this));
+    return request();
+  }
+
+  /** Notes the paths from which the payload was read. */
+  PeerJobBuilder readFrom(PathModule.Written written) {
+    paths = written;
+    return this;
+  }
+
+  /** The request of a child, whose files follow the same rule as those of a result. */
+  JobRequest asChild() {
+    if (paths != null) {
+      paths.requireAbsolute();
+    }
     return request();
   }
 

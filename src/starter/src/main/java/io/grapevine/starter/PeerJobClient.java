@@ -112,14 +112,21 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   @Override
   public PeerJobBuilder job(String type, @Nullable Object payload) {
-    return builder(type, payload instanceof Content content ? content : write(type, payload));
+    PathModule.Written paths = new PathModule.Written();
+    return builder(type, payload instanceof Content content ? content : write(type, payload, paths))
+        .readFrom(paths);
   }
 
   @Override
   public JobBuilder batch(String type, Iterable<?> payloads) {
     List<Child> items = new ArrayList<>();
     payloads.forEach(
-        it -> items.add(new Child(new WorkType(type), write(type, it), JobOptions.DEFAULTS)));
+        it ->
+            items.add(
+                new Child(
+                    new WorkType(type),
+                    write(type, it, new PathModule.Written()),
+                    JobOptions.DEFAULTS)));
     if (items.stream().anyMatch(item -> !item.payload().files().isEmpty())) {
       return builder(type, ChildList.of(items));
     }
@@ -136,9 +143,9 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     return builder(type, JobRequest.PENDING_PAYLOAD).payloadFrom(internal(source));
   }
 
-  private Content write(String type, @Nullable Object payload) {
+  private Content write(String type, @Nullable Object payload, PathModule.Written paths) {
     Payloads json = parts.get().payloads();
-    Content written = json.write(payload);
+    Content written = json.write(payload, paths);
     if (parts.get().handlers().handler(new WorkType(type)).orElse(null)
             instanceof MethodHandler method
         && method.payloadType() != null) {

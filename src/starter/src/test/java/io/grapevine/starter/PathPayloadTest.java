@@ -2,6 +2,7 @@ package io.grapevine.starter;
 
 import static io.grapevine.starter.TestApplications.PATIENCE;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,15 +11,22 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.grapevine.client.FanOut;
+import io.grapevine.client.JobBuilder;
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobContext;
 import io.grapevine.client.JobHandler;
 import io.grapevine.client.JobId;
 import io.grapevine.client.JobResult;
 import io.grapevine.job.Content;
+import java.io.File;
+import java.io.FileInputStream;
+import java.io.FileWriter;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -27,6 +35,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.core.io.FileSystemResource;
+import org.springframework.core.io.Resource;
 
 /** Files in the payloads and results of an application. The tests share one application. */
 @Tag("slow")
@@ -46,10 +58,41 @@ class PathPayloadTest {
 
   record Book(Path cover, List<Path> pages) {}
 
+  record Attached(Resource file) {}
+
+  record Keyed(Map<File, Integer> sizes) {}
+
+  static class StreamApplication {
+    @JobHandler("count")
+    int count(InputStream bytes) throws IOException {
+      return bytes.available();
+    }
+  }
+
   static class Application {
     @JobHandler("shout")
     Path shout(Path file) throws IOException {
       return Files.writeString(file, Files.readString(file).toUpperCase(Locale.ROOT));
+    }
+
+    @JobHandler("shout-file")
+    File shoutFile(File file) throws IOException {
+      return shout(file.toPath()).toFile();
+    }
+
+    @JobHandler("path-result")
+    Path pathResult(String path) {
+      return Path.of(path);
+    }
+
+    @JobHandler("path-child")
+    FanOut pathChild(String path) {
+      return FanOut.of(List.of(jobs.job("locate", Path.of(path))));
+    }
+
+    @JobHandler("stream-result")
+    Object streamResult(String text) {
+      return List.of(new StringReader(text));
     }
 
     @JobHandler("locate")
@@ -171,6 +214,82 @@ class PathPayloadTest {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> jobs.submit("shout", folder.resolve("none")));
     assertThatIllegalArgumentException().isThrownBy(() -> jobs.submit("shout", folder));
+  }
+
+  @Test
+  void fileTravelsLikeAPathAndNeverAsItsName() throws Exception {
+    File original = file("a").toFile();
+
+    assertThat(run("shout-file", original).as(File.class)).hasName("a.txt").hasContent("A");
+    assertThatThrownBy(() -> run("shout-file", original.toString()))
+        .hasMessageContaining("never the name of one");
+    assertThat(original).hasContent("a");
+  }
+
+  @Test
+  void streamsAndResourcesAreRefusedWithAdvice() throws Exception {
+    String advice = "use its Path";
+    Path file = file("a");
+    for (Object payload :
+        List.of(InputStream.nullInputStream(), new Attached(new FileSystemResource(file)))) {
+      assertThatIllegalArgumentException()
+          .isThrownBy(() -> jobs.submit("echo", payload))
+          .withMessageContaining(advice);
+    }
+    JobResult name = run("echo", file.toString());
+    for (Class<?> type :
+        List.of(FileInputStream.class, FileWriter.class, FileSystemResource.class)) {
+      assertThatThrownBy(() -> name.as(type)).hasMessageContaining(advice);
+    }
+    assertThatThrownBy(() -> run("echo", Map.of("file", file.toString())).as(Attached.class))
+        .hasMessageContaining(advice);
+    assertThatThrownBy(() -> run("stream-result", "a")).hasMessageContaining(advice);
+    assertThatThrownBy(
+            () -> APPLICATIONS.start(List.of("grapevine.test=true"), StreamApplication.class))
+        .hasStackTraceContaining(advice);
+  }
+
+  @Test
+  void fileIsRefusedAsTheKeyOfAMap() throws Exception {
+    String refusal = "cannot be the key";
+    for (Object key : List.of(file("a"), file("a").toFile())) {
+      assertThatThrownBy(() -> jobs.submit("echo", Map.of(key, 1))).hasMessageContaining(refusal);
+    }
+    assertThatThrownBy(() -> run("echo", Map.of("sizes", Map.of("a", 1))).as(Keyed.class))
+        .hasMessageContaining(refusal);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"path-result, pom.xml", "path-child, pom.xml", "path-result, missing"})
+  void relativePathFromAHandlerIsRefusedWithAdvice(String type, String path) {
+    assertThatThrownBy(() -> run(type, path))
+        .hasMessageContainingAll(path + " is relative", "job.folder()");
+  }
+
+  @Test
+  void relativePathMayBeSubmitted() throws Exception {
+    assertThat(run("locate", Path.of("pom.xml")).as(String.class)).endsWith("pom.xml");
+  }
+
+  @Test
+  void fileThatGrowsBeforeItIsStoredIsNamed() throws Exception {
+    Path file = Files.writeString(folder.resolve("growing"), "g".repeat(300_000));
+    JobBuilder job = jobs.job("locate", file);
+    Files.writeString(file, "g", StandardOpenOption.APPEND);
+
+    assertThatThrownBy(job::submit).hasMessageContaining(file + " has changed");
+  }
+
+  @Test
+  void savedFilesLieSideBySideAndOverwriteNothing() throws Exception {
+    JobResult result =
+        run("forward", new Mail("", List.of(), Map.of("a", file("a"), "b", file("b"))));
+    Path edited =
+        Files.writeString(requireNonNull(result.as(Mail.class, folder).named().get("a")), "edited");
+
+    assertThat(edited.resolveSibling("b.txt")).hasContent("b");
+    assertThat(result.as(Mail.class, folder).named().get("a")).hasContent("a");
+    assertThat(edited).hasContent("edited");
   }
 
   private Path file(String text) throws IOException {

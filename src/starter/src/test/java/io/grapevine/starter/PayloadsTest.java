@@ -12,7 +12,6 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.annotation.JsonValue;
 import io.grapevine.client.JobId;
-import io.grapevine.coordination.machine.TemporaryFolders;
 import io.grapevine.job.Content;
 import io.grapevine.work.runner.JsonSchema;
 import java.math.BigDecimal;
@@ -240,13 +239,13 @@ class PayloadsTest {
   }
 
   private static String write(Object payload) {
-    return PAYLOADS.write(payload).bytes().text();
+    return PAYLOADS.write(payload, new PathModule.Written()).bytes().text();
   }
 
   private static Object read(String json, Class<?> type) {
     return PAYLOADS.read(
         Content.of(Content.JSON, json.getBytes(UTF_8)),
         PAYLOADS.json().constructType(type),
-        TemporaryFolders::create);
+        _ -> List.of());
   }
 }

@@ -3,16 +3,22 @@ package io.grapevine.coordination.machine;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.job.data.Digest;
+import java.io.EOFException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.io.RandomAccessFile;
+import java.lang.foreign.Arena;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,7 +41,40 @@ public record BlobFile(Path path, Digest digest, long size) implements Bytes.Sou
     return (int) crc.getValue();
   }
 
-  static int checksum(int crc, Digest digest) {
+  /**
+   * The CRC of each piece in the first so many bytes of a file. A shared file is checked for each
+   * job, so this avoids the copy to the heap.
+   */
+  static int[] crcsOf(Path path, long size) throws IOException {
+    int[] crcs = new int[Math.toIntExact(Math.ceilDiv(size, PIECE))];
+    try (FileChannel file = FileChannel.open(path);
+        Arena arena = Arena.ofConfined()) {
+      ByteBuffer piece = arena.allocate(Math.min(size, PIECE)).asByteBuffer();
+      for (int i = 0; i < crcs.length; i++) {
+        yieldProcessor();
+        piece.clear().limit((int) Math.min(PIECE, size - (long) i * PIECE));
+        while (piece.hasRemaining()) {
+          if (file.read(piece) < 0) {
+            throw new EOFException(path + " has become shorter");
+          }
+        }
+        CRC32C crc = new CRC32C();
+        crc.update(piece.flip());
+        crcs[i] = (int) crc.getValue();
+      }
+    }
+    return crcs;
+  }
+
+  /** The end of the file whose pieces have these CRCs. */
+  static byte[] trailer(IntStream crcs, Digest digest) {
+    int[] checksums = crcs.map(crc -> checksum(crc, digest)).toArray();
+    ByteBuffer trailer = ByteBuffer.allocate(Integer.BYTES * checksums.length);
+    trailer.asIntBuffer().put(checksums);
+    return trailer.array();
+  }
+
+  private static int checksum(int crc, Digest digest) {
     return crc ^ HexFormat.fromHexDigits(digest.hex(), 0, 2 * Integer.BYTES);
   }
 
@@ -46,6 +85,18 @@ public record BlobFile(Path path, Digest digest, long size) implements Bytes.Sou
   /** Whether the file is there with the right length. */
   boolean exists() {
     return path.toFile().length() == length() && Files.isRegularFile(path);
+  }
+
+  /** Checks all pieces at once, and deletes the file if it is damaged. */
+  void verify() throws IOException {
+    try (InputStream file = Files.newInputStream(path)) {
+      file.skipNBytes(size);
+      if (Arrays.equals(file.readAllBytes(), trailer(IntStream.of(crcsOf(path, size)), digest))) {
+        return;
+      }
+    }
+    Files.deleteIfExists(path);
+    throw damage("is damaged");
   }
 
   /** Deletes a file whose checksum is wrong, so that it is uploaded or fetched again. */

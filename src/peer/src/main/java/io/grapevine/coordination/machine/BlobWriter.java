@@ -6,7 +6,6 @@ import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -78,10 +77,7 @@ public final class BlobWriter extends OutputStream {
     BlobFile.yieldProcessor();
     scope.take(filled);
     var _ = append(piece, filled, false);
-    hashPiece();
-  }
 
-  private void hashPiece() {
     hash.update(piece, 0, filled);
     crcs.add(BlobFile.crc(piece, filled));
     filled = 0;
@@ -105,16 +101,18 @@ public final class BlobWriter extends OutputStream {
     }
   }
 
-  /** Takes a file over in place of any writes. On the same disk, that copies nothing. */
-  void adopt(Path file) throws IOException {
-    draft = Files.move(file, scope.newDraft());
-    piece = new byte[BlobFile.PIECE];
-    try (InputStream in = Files.newInputStream(draft)) {
-      while ((filled = in.readNBytes(piece, 0, piece.length)) > 0) {
-        size += filled;
-        hashPiece();
-      }
+  /** Moves a file into the scope, in place of any writes. */
+  void adopt(PlainFile file) throws IOException {
+    try {
+      draft = Files.move(file.path(), scope.newDraft());
+      install(scope, file.digest(), file.trailer());
+    } finally {
+      discard();
     }
+  }
+
+  private void install(FileFolder.Scope owner, Digest digest, byte[] trailer) throws IOException {
+    owner.install(append(trailer, trailer.length, owner.needsSync(digest)), digest);
   }
 
   /** Returns the blob, which is on the heap unless it is large. */
@@ -129,10 +127,7 @@ public final class BlobWriter extends OutputStream {
         drain();
       }
       Digest digest = Digest.ofDigest(hash.digest());
-      int[] checksums = crcs.build().map(crc -> BlobFile.checksum(crc, digest)).toArray();
-      ByteBuffer trailer = ByteBuffer.allocate(Integer.BYTES * checksums.length);
-      trailer.asIntBuffer().put(checksums);
-      owner.install(append(trailer.array(), trailer.capacity(), owner.needsSync(digest)), digest);
+      install(owner, digest, BlobFile.trailer(crcs.build(), digest));
       return new Blob(owner.open(digest, size), digest);
     } finally {
       discard();

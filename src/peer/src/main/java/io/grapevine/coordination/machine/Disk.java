@@ -1,5 +1,6 @@
 package io.grapevine.coordination.machine;
 
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
@@ -10,15 +11,20 @@ import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Makes files durable, so that they survive a loss of power. A file is durable when its content and
@@ -29,6 +35,7 @@ import java.util.concurrent.locks.LockSupport;
  * succeeds although nothing was written.
  */
 public final class Disk {
+  private static final Logger LOG = LoggerFactory.getLogger(Disk.class);
   private static final boolean IS_WINDOWS = OperatingSystem.WINDOWS.isCurrent();
 
   /** The longest delay between retries. The delays double up to it, and total 1.3 seconds. */
@@ -127,6 +134,29 @@ public final class Disk {
       }
     }
     return directory;
+  }
+
+  /**
+   * Deletes a file, or a folder with all that is in it, and logs a failure. It follows no symlink,
+   * and also empties read-only folders, as archives often have them.
+   */
+  static void deleteTree(Path path) {
+    try {
+      if (Files.isDirectory(path, NOFOLLOW_LINKS)) {
+        if (PlainFile.isOnUnix(path)
+            && !(Files.isReadable(path) && Files.isWritable(path) && Files.isExecutable(path))) {
+          Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwx------"));
+        }
+        try (DirectoryStream<Path> children = Files.newDirectoryStream(path)) {
+          children.forEach(Disk::deleteTree);
+        }
+      }
+      Files.delete(path);
+    } catch (IOException | DirectoryIteratorException failed) {
+      if (Files.exists(path, NOFOLLOW_LINKS)) {
+        LOG.warn("{} cannot be deleted: {}", path, failed.toString());
+      }
+    }
   }
 
   /** The absolute path of the parent directory. The root is its own parent. */

@@ -6,21 +6,21 @@ import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.os.OperatingSystem;
 import io.grapevine.worker.Assignment;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.SequencedMap;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -36,9 +36,6 @@ import java.util.function.ToLongFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.springframework.util.FileSystemUtils;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
@@ -47,7 +44,7 @@ import org.springframework.util.function.SingletonSupplier;
  * <pre>
  * 9f86d081…                  of this peer's own jobs. With SQLite, these are part of the store
  * cache/REQUESTER/2c26b46b…  that its worker has got from another requester, or has made for it
- * tmp/                       unfinished blobs and the folders of handlers; emptied at each start
+ * tmp/                       unfinished blobs, workspaces and spare copies; emptied at each start
  * </pre>
  *
  * <p>Blobs are written and found through a {@link Scope}, which <em>pins</em> them, and a pinned
@@ -72,7 +69,6 @@ public final class FileFolder implements AutoCloseable {
       CompletableFuture.delayedExecutor(2, TimeUnit.SECONDS, Thread::startVirtualThread);
 
   private static final long MAX_CACHE_BYTES = 10L << 30;
-  private static final int MAX_CACHE_FILES = 50_000;
 
   /**
    * Pins take memory. Above this number, only scopes with {@link #FEW_PINS} get more. Uploads stop
@@ -83,7 +79,6 @@ public final class FileFolder implements AutoCloseable {
   private static final int FEW_PINS = 100;
 
   private static final Pattern BLOB_NAME = Pattern.compile("[0-9a-f]{64}");
-  private static final Logger LOG = LoggerFactory.getLogger(FileFolder.class);
 
   private final Path root;
   private final boolean isStore;
@@ -103,10 +98,7 @@ public final class FileFolder implements AutoCloseable {
   /** The blobs of own jobs that no row can name yet, and that therefore go with their last pin. */
   private final Set<Name> scratch = new HashSet<>();
 
-  /** The sizes of the cached blobs without a pin, the least recently used first. */
-  private final SequencedMap<Name, Long> idle = new LinkedHashMap<>();
-
-  private volatile long idleBytes;
+  private final FileCache cache = new FileCache();
 
   private record Name(Path area, Digest digest) {
     Path path() {
@@ -139,12 +131,12 @@ public final class FileFolder implements AutoCloseable {
     this.isStore = isStore;
     this.disk = disk;
     this.gauge = new DiskGauge(disk);
-    FileSystemUtils.deleteRecursively(root.resolve("tmp").toFile());
+    Disk.deleteTree(root.resolve("tmp"));
     list(this.root.resolve("cache"))
         .flatMap(area -> list(area).flatMap(FileFolder::digestOf).map(it -> new Name(area, it)))
         .map(name -> Map.entry(name.path().toFile().lastModified(), name))
         .sorted(Map.Entry.comparingByKey())
-        .forEach(found -> addIdle(found.getValue()));
+        .forEach(found -> cache.add(found.getValue().path()));
   }
 
   private static Stream<Path> list(Path folder) {
@@ -165,7 +157,7 @@ public final class FileFolder implements AutoCloseable {
    * negative on a full disk. It never waits, so the value may date from the call before.
    */
   public long latestRoom() {
-    return gauge.latest().forFiles() + idleBytes;
+    return gauge.latest().forFiles() + cache.bytes();
   }
 
   // Scopes
@@ -226,7 +218,7 @@ public final class FileFolder implements AutoCloseable {
 
   /** Schedules the next sweep if there are files, so a peer with only small jobs never sweeps. */
   private void scheduleSweep() {
-    if ((idleBytes > 0 || !pinsByOwner.isEmpty())
+    if ((cache.bytes() > 0 || !pinsByOwner.isEmpty())
         && !peers.isEmpty()
         && isSweepScheduled.compareAndSet(false, true)) {
       AFTER_SWEEP_INTERVAL.execute(
@@ -255,7 +247,7 @@ public final class FileFolder implements AutoCloseable {
             }
           }
         });
-    evictDownTo(Math.min(MAX_CACHE_BYTES, (disk.get().forNewJobs() + idleBytes) / 4));
+    evictDownTo(Math.min(MAX_CACHE_BYTES, (disk.get().forNewJobs() + cache.bytes()) / 4));
   }
 
   private synchronized Pins pinsOf(Object owner) {
@@ -275,7 +267,7 @@ public final class FileFolder implements AutoCloseable {
       names.add(name);
       allPins++;
       pinCounts.merge(name, 1, Integer::sum);
-      removeIdle(name);
+      cache.remove(name.path());
     }
   }
 
@@ -286,39 +278,25 @@ public final class FileFolder implements AutoCloseable {
         continue;
       }
       if (scratch.remove(name)) {
-        delete(name);
+        cache.delete(name.path());
       } else if (!name.area().equals(root)) {
         // The time of the file keeps the order of the cache for the next start.
         var _ = name.path().toFile().setLastModified(System.currentTimeMillis());
-        addIdle(name);
+        cache.add(name.path());
       }
     }
   }
 
   // Deleting
 
-  private synchronized void addIdle(Name name) {
-    long size = Math.max(MIN_FILE_BYTES, name.path().toFile().length());
-    idle.put(name, size);
-    idleBytes += size;
-  }
-
-  private synchronized void removeIdle(Name name) {
-    idleBytes -= requireNonNullElse(idle.remove(name), 0L);
-  }
-
   private synchronized void evictDownTo(long bytes) {
-    while (idleBytes > Math.max(0, bytes) || idle.size() > MAX_CACHE_FILES) {
-      Name oldest = idle.firstEntry().getKey();
-      removeIdle(oldest);
-      delete(oldest);
-    }
+    cache.evictDownTo(bytes);
   }
 
   /** Deletes a blob of this peer's own jobs, unless it is pinned. */
   public synchronized void deleteUnlessPinned(Digest digest) {
     if (!isPinned(digest)) {
-      delete(new Name(root, digest));
+      cache.delete(new Name(root, digest).path());
     }
   }
 
@@ -333,14 +311,6 @@ public final class FileFolder implements AutoCloseable {
       return Files.list(root).flatMap(FileFolder::digestOf).filter(it -> !isPinned(it));
     } catch (IOException _) {
       return Stream.empty(); // The folder is created for its first blob.
-    }
-  }
-
-  private static void delete(Name name) {
-    try {
-      Files.deleteIfExists(name.path());
-    } catch (IOException failed) {
-      LOG.warn("The file {} cannot be deleted: {}", name.path(), failed.toString());
     }
   }
 
@@ -407,6 +377,19 @@ public final class FileFolder implements AutoCloseable {
       }
     }
 
+    /** Like {@link #pin}, but reads the whole blob, and deletes it if it is damaged. */
+    public boolean pinIfIntact(Digest digest, long size) throws IOException {
+      if (!pin(digest, size)) {
+        return false;
+      }
+      try {
+        file(digest, size).verify();
+        return true;
+      } catch (DamagedDataException | NoSuchFileException _) {
+        return false;
+      }
+    }
+
     /** Pins a blob, and copies it here first if the folder lacks it. */
     private void add(Blob blob) throws IOException {
       if (!pin(blob.digest(), blob.size())
@@ -464,32 +447,47 @@ public final class FileFolder implements AutoCloseable {
       }
     }
 
-    /**
-     * Like {@link #write}, but moves a large file here if it has no other name to be changed by.
-     */
-    public Blob adopt(Path file) throws IOException {
-      boolean isMovable =
-          Files.size(file) > Bytes.MAX_PIECE
-              && !OperatingSystem.WINDOWS.isCurrent()
-              && !Files.isSymbolicLink(file)
-              && Files.isWritable(file)
-              && Files.getAttribute(file, "unix:nlink").equals(1);
-      return write(isMovable ? out -> out.adopt(file) : out -> Files.copy(file, out));
+    /** Moves a file here that has no other name by which it could be changed. */
+    void adopt(PlainFile file) throws IOException {
+      writer().adopt(file);
+    }
+
+    /** Moves the copy of a blob into the cache, for the next attempt of this requester. */
+    void addSpare(PlainFile copy) throws IOException {
+      PlainFile spare =
+          copy.moveTo(existing(root.resolve("tmp")).resolve("spare-" + UUID.randomUUID()));
+      synchronized (FileFolder.this) {
+        cache.addSpare(new Name(area, copy.digest()).path(), spare);
+      }
+      scheduleSweep();
+    }
+
+    /** Removes a spare copy from the cache, and returns it if it still matches its checksums. */
+    Optional<PlainFile> takeSpare(Digest digest) {
+      Optional<PlainFile> spare;
+      synchronized (FileFolder.this) {
+        spare = cache.takeSpare(new Name(area, digest).path());
+      }
+      if (spare.isPresent() && !spare.get().isIntact()) {
+        Disk.deleteTree(spare.get().path());
+        return Optional.empty();
+      }
+      return spare;
     }
 
     /** Creates an empty folder, which the caller deletes. After a crash, the next start does. */
     public Path newFolder() throws IOException {
-      return Files.createDirectory(newDraft());
+      return Files.createTempDirectory(existing(root.resolve("tmp")), "grapevine-job-");
     }
 
     /** Checks that so many more bytes fit, and evicts cached blobs if that helps. */
     public void requireRoom(long bytes) throws DiskFullException {
       long free = room.applyAsLong(disk.get());
-      if (bytes > free + idleBytes) {
+      if (bytes > free + cache.bytes()) {
         throw new DiskFullException(bytes, null);
       }
       if (bytes > free) {
-        evictDownTo(idleBytes - (bytes - free));
+        evictDownTo(cache.bytes() - (bytes - free));
       }
     }
 

@@ -6,6 +6,7 @@ import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.machine.DiskFullException;
+import io.grapevine.coordination.machine.FileChangedException;
 import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
@@ -105,7 +106,10 @@ final class SqlJobFiles implements JobFiles {
     }
   }
 
-  private static StoreAccessException unstorable(Exception cause) {
+  private static RuntimeException unstorable(Exception cause) {
+    if (cause instanceof FileChangedException) {
+      return new IllegalArgumentException(cause.getMessage(), cause);
+    }
     return new StoreAccessException(
         cause instanceof DiskFullException ? StoreFault.FULL : StoreFault.UNAVAILABLE,
         "a file cannot be stored: " + cause.getMessage(),

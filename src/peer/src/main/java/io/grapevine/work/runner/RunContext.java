@@ -2,6 +2,7 @@ package io.grapevine.work.runner;
 
 import io.grapevine.coordination.machine.BlobWriter;
 import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.coordination.machine.Workspace;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
@@ -13,7 +14,6 @@ import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkFailedException;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -21,7 +21,6 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.springframework.util.FileSystemUtils;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
@@ -31,13 +30,14 @@ final class RunContext implements WorkContext, AutoCloseable {
   private final HandlerRun run;
 
   private final FileFolder.Scope blobs;
+  private final Workspace workspace;
   private final Queue<HeapBudget.Reserved> memory = new ConcurrentLinkedQueue<>();
   private @Nullable Output output;
-  private volatile @Nullable Path folder;
 
   RunContext(HandlerRun run, FileFolder.Scope blobs) {
     this.run = run;
     this.blobs = blobs;
+    this.workspace = new Workspace(blobs);
   }
 
   @Override
@@ -109,10 +109,8 @@ final class RunContext implements WorkContext, AutoCloseable {
   }
 
   @Override
-  public synchronized Path folder() throws IOException {
-    Path made = folder == null ? blobs.newFolder() : folder;
-    folder = made;
-    return made;
+  public Workspace workspace() {
+    return workspace;
   }
 
   @Override
@@ -169,18 +167,18 @@ final class RunContext implements WorkContext, AutoCloseable {
    */
   Content result(Content returned) throws IOException {
     if (output != null && returned.size() == 0 && returned.files().isEmpty()) {
-      return Content.of(output.mediaType, output.kept.finish());
+      return workspace.collect(Content.of(output.mediaType, output.kept.finish()));
     }
-    return returned.hasBlobs() ? blobs.add(returned) : returned;
+    return workspace.collect(returned);
   }
 
-  /** Frees the memory of the payload, the folder, and the output if it is not finished. */
+  /** Frees the memory of the payload, the workspace, and the output if it is not finished. */
   @Override
   public void close() {
     for (HeapBudget.Reserved next; (next = memory.poll()) != null; ) {
       next.close();
     }
-    Optional.ofNullable(folder).map(Path::toFile).ifPresent(FileSystemUtils::deleteRecursively);
+    workspace.close();
     if (output != null) {
       output.kept.discard();
     }

@@ -20,11 +20,12 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -190,22 +191,6 @@ class FileFolderTest {
   }
 
   @Test
-  @DisabledOnOs(OS.WINDOWS)
-  void adoptedFileIsMovedOnlyIfItHasNoOtherName() throws IOException {
-    byte[] sent = blob(2 * PIECE + 1).bytes().array();
-    Path file = Files.write(root.resolve("output"), sent);
-    Path link = root.resolve("link");
-    assertThat(request().adopt(Files.createSymbolicLink(link, file)).bytes().array())
-        .isEqualTo(sent);
-    Files.delete(link);
-    assertThat(request().adopt(Files.createLink(link, file)).bytes().array()).isEqualTo(sent);
-    Files.delete(link);
-
-    assertThat(request().adopt(file).bytes().array()).isEqualTo(sent);
-    assertThat(file).doesNotExist();
-  }
-
-  @Test
   void foreignFileThatHasChangedIsNotCopied() throws IOException {
     Path file = Files.write(root.resolve("input"), LARGE.bytes().array());
     Content value = files(ForeignFile.read(file));
@@ -213,7 +198,37 @@ class FileFolderTest {
     Files.write(file, new byte[2 * PIECE]);
     assertThatIOException()
         .isThrownBy(() -> request().add(value))
-        .withMessageContaining("has changed since");
+        .withMessageContaining(file + " has changed");
+  }
+
+  @Test
+  void foreignFileThatHasGrownIsNotCopied() throws IOException {
+    Path file = Files.write(root.resolve("input"), LARGE.bytes().array());
+    Content value = files(ForeignFile.read(file));
+    Files.write(file, new byte[1], StandardOpenOption.APPEND);
+
+    assertThatIOException()
+        .isThrownBy(() -> request().add(value))
+        .withMessageContaining(file + " has changed");
+  }
+
+  /** The files of procfs have more bytes than their size says, like a file that is growing. */
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void foreignFileThatGrowsWhileItIsHashedIsRefused() {
+    assertThatIOException()
+        .isThrownBy(() -> ForeignFile.read(Path.of("/proc/version")))
+        .withMessageContaining("/proc/version has changed");
+  }
+
+  @Test
+  void foreignFileIsNotTakenForAnEarlierOneWithItsSizeAndTime() throws IOException {
+    for (Blob blob : List.of(LARGE, Blob.of(new byte[2 * PIECE]))) {
+      Path file = Files.write(root.resolve("input"), blob.bytes().array());
+      Files.setLastModifiedTime(file, FileTime.fromMillis(0));
+
+      assertThat(ForeignFile.read(file).digest()).isEqualTo(blob.digest());
+    }
   }
 
   private FileFolder start() {

@@ -4,9 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.FilePlaces;
 import io.grapevine.coordination.machine.DiskFullException;
+import io.grapevine.coordination.machine.Workspace;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
+import io.grapevine.job.FileEntry;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Blob;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.job.data.WellFormedText;
 import io.grapevine.job.selection.Readiness;
@@ -18,7 +22,6 @@ import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkResult;
 import java.io.File;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.io.Reader;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,6 +35,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -44,8 +48,9 @@ import org.springframework.http.MediaTypeFactory;
  * its stdout, or the file {@code {output}}, and all other output is the job's log. A suffix, as in
  * {@code {output}.mp4}, is part of the file's name and gives the result its media type.
  *
- * <p>If the payload is JSON with files, it has their paths, all within the folder {@code
- * $GRAPEVINE_FILES}. There is no shell, and nothing that a submitter sends becomes an argument.
+ * <p>{@code $GRAPEVINE_FILES} is the attempt's {@link Workspace}. If the payload is JSON with
+ * files, it has their paths, all within that folder. There is no shell, and of all that a submitter
+ * sends, only a short suffix of letters and digits can become part of an argument.
  */
 public final class CommandHandler implements ReadinessReporter {
   /** After a command could not be started, the worker takes no such job for this time. */
@@ -77,6 +82,9 @@ public final class CommandHandler implements ReadinessReporter {
   private static final Pattern ERROR =
       Pattern.compile(
           "(?i)^(?=\\S).*(error|exception|fatal|panic|invalid|cannot|no such|not found|denied)");
+
+  /** The suffix of a submitted file, as far as it may become part of an argument. */
+  private static final Pattern SUFFIX = Pattern.compile("(?<=.)\\.[A-Za-z0-9]{1,10}\\z");
 
   private static final Logger LOG = LoggerFactory.getLogger(CommandHandler.class);
 
@@ -189,23 +197,15 @@ public final class CommandHandler implements ReadinessReporter {
   }
 
   private WorkResult run(WorkContext job, int slot) throws InterruptedException {
-    Path files;
+    Path input = layOutInput(job);
+    Path output = input.resolveSibling("output" + suffixOf("output").orElse(""));
     try {
-      files = job.folder();
-    } catch (IOException failed) {
-      throw notStarted(failed, job);
-    }
-    Path output = files.resolve(fileName("output").orElse("output"));
-    try {
-      await(start(files, output, slot, job), job);
+      await(start(input, output, slot, job), job);
       if (!Files.isRegularFile(output)) {
         throw WorkFailedException.retryable(
             "The command exited with code 0, but wrote no file to {output}.");
       }
-      MediaType mediaType =
-          MediaTypeFactory.getMediaType(output.toString())
-              .orElse(MediaType.APPLICATION_OCTET_STREAM);
-      return job.resultFrom(output, mediaType.toString());
+      return new WorkResult(result(output, job));
     } catch (IOException failed) {
       throw WorkFailedException.retryable(
               "The worker cannot keep the command's result: " + failed.getMessage())
@@ -213,14 +213,35 @@ public final class CommandHandler implements ReadinessReporter {
     }
   }
 
-  private Process start(Path files, Path output, int slot, WorkContext job) {
-    Path input = files.resolve(fileName("input").orElse("input"));
-    ProcessBuilder command = command(files, job);
+  /**
+   * The result is named after the payload's first file, so holiday.png may become holiday.jpg. JSON
+   * stays a value without a name, so that a last step can read it.
+   */
+  private Content result(Path output, WorkContext job) throws IOException {
+    String mediaType =
+        MediaTypeFactory.getMediaType(output.toFile().getName())
+            .map(MediaType::toString)
+            .orElse(Content.BINARY);
+    Blob read = job.workspace().read(output);
+    // A small body is always on the heap, since it is stored in the row of its job.
+    Blob blob =
+        read.bytes().isLarge() ? read : new Blob(Bytes.wrap(read.bytes().array()), read.digest());
+    return job.payload().files().stream()
+        .map(FileEntry::name)
+        .filter(name -> !name.equals(FileEntry.NAMELESS) && !Content.isJson(mediaType))
+        .findFirst()
+        .map(name -> SUFFIX.matcher(name).replaceFirst("") + suffixOf("output").orElse(""))
+        .map(name -> Content.ofFile(name, mediaType, blob))
+        .orElseGet(() -> Content.of(mediaType, blob));
+  }
+
+  private Process start(Path input, Path output, int slot, WorkContext job) {
+    ProcessBuilder command = command(input, job);
     command.environment().put("GRAPEVINE_SLOT", Integer.toString(slot));
-    if (fileName("input").isEmpty()) {
+    if (suffixOf("input").isEmpty()) {
       command.redirectInput(input.toFile());
     }
-    if (fileName("output").isEmpty()) {
+    if (suffixOf("output").isEmpty()) {
       command.redirectOutput(output.toFile());
     } else {
       command.redirectErrorStream(true);
@@ -230,22 +251,26 @@ public final class CommandHandler implements ReadinessReporter {
       throw WorkFailedException.deferred(NO_PROGRAM);
     }
     try {
-      writeInput(job, input);
+      command.environment().put("GRAPEVINE_FILES", job.folder().toString());
       return command.start();
     } catch (IOException failed) {
       throw notStarted(failed, job);
     }
   }
 
-  private static void writeInput(WorkContext job, Path input) throws IOException {
+  /** Returns the file with the payload, which is alone in its folder. */
+  private Path layOutInput(WorkContext job) {
     Content payload = job.payload();
-    job.blobs().requireRoom(payload.size());
-    try (OutputStream out = Files.newOutputStream(input)) {
-      if (payload.isComposite()) {
-        var _ = FilePlaces.save(payload, job.folder(), out);
-      } else {
-        payload.bytes().stream().transferTo(out);
-      }
+    Workspace workspace = job.workspace();
+    String name = inputName(payload) + suffixOf("input").orElse("");
+    try {
+      Blob bytes =
+          payload.isComposite()
+              ? job.blobs().write(out -> FilePlaces.save(payload, workspace::layOut, out))
+              : new Blob(payload.bytes(), payload.digest());
+      return workspace.layOut(List.of(new FileEntry("", name, Content.BINARY, bytes))).getFirst();
+    } catch (IOException failed) {
+      throw notStarted(failed, job);
     } catch (IllegalArgumentException misplaced) {
       throw WorkFailedException.badInput(String.valueOf(misplaced.getMessage()));
     }
@@ -265,27 +290,35 @@ public final class CommandHandler implements ReadinessReporter {
   }
 
   /**
-   * The name of the file for a placeholder, with its suffix; empty if no argument has that
+   * The name that replaces {@code {input}}. It has the file's suffix, unless the command names one.
+   */
+  private String inputName(Content payload) {
+    Matcher own = SUFFIX.matcher(payload.fileName().orElse(""));
+    return "input" + (suffixOf("input").orElse("").isEmpty() && own.find() ? own.group() : "");
+  }
+
+  /**
+   * The suffix after a placeholder, which may be "". It is absent if no argument has that
    * placeholder.
    */
-  private Optional<String> fileName(String placeholder) {
+  private Optional<String> suffixOf(String placeholder) {
     return Pattern.compile("\\{" + placeholder + "}((\\.\\w+)*)")
         .matcher(String.join(" ", arguments))
         .results()
         .findFirst()
-        .map(found -> placeholder + found.group(1));
+        .map(found -> found.group(1));
   }
 
-  private ProcessBuilder command(Path files, WorkContext job) {
+  private ProcessBuilder command(Path input, WorkContext job) {
     List<String> words = new ArrayList<>(DETACHED);
     for (String argument : arguments) {
       words.add(
           argument
-              .replace("{input}", files.resolve("input").toString())
-              .replace("{output}", files.resolve("output").toString()));
+              .replace("{input}", input.resolveSibling(inputName(job.payload())).toString())
+              .replace("{output}", input.resolveSibling("output").toString()));
     }
     ProcessBuilder command = TaskEnvironment.withoutSettings(new ProcessBuilder(words));
-    command.environment().put("GRAPEVINE_FILES", files.toString());
+
     command.environment().put("GRAPEVINE_JOB", job.attempt().job().toString());
     command.environment().put("GRAPEVINE_ATTEMPT", Integer.toString(job.attempt().number()));
     return command;
@@ -295,7 +328,7 @@ public final class CommandHandler implements ReadinessReporter {
     try {
       process.getOutputStream().close();
       Reader log =
-          fileName("output").isPresent() ? process.inputReader(UTF_8) : process.errorReader(UTF_8);
+          suffixOf("output").isPresent() ? process.inputReader(UTF_8) : process.errorReader(UTF_8);
       AtomicReference<String> lastOutput = new AtomicReference<>("");
       Thread reader =
           Thread.ofPlatform()

@@ -52,6 +52,7 @@ final class EndpointCall {
   private final BoundedHttpClient client;
   private final EndpointSlots slots;
   private final WorkContext job;
+  private final Content payload;
   private Backoff delay = FIRST_DELAY;
   private boolean hasBegun;
   private long sentAt;
@@ -61,11 +62,16 @@ final class EndpointCall {
   private @Nullable HttpUrl accepted;
 
   EndpointCall(
-      HttpEndpoint endpoint, BoundedHttpClient client, EndpointSlots slots, WorkContext job) {
+      HttpEndpoint endpoint,
+      BoundedHttpClient client,
+      EndpointSlots slots,
+      WorkContext job,
+      Content payload) {
     this.slots = slots;
     this.endpoint = endpoint;
     this.client = client;
     this.job = job;
+    this.payload = payload;
   }
 
   /**
@@ -213,7 +219,6 @@ final class EndpointCall {
   }
 
   private void setBody(HttpUriRequestBase request) {
-    Content payload = job.payload();
     Supplier<Stream<Bytes>> pieces;
     if (FormWriter.isNeededFor(payload)) {
       FormWriter form = new FormWriter(payload);

@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param enforcesSchema false if the endpoint checks its payloads itself
  * @param example valid payload; absent if there is none
  * @param concurrency jobs at once; 0 to let the worker find the best number
+ * @param sharesWorkspace whether it gets and returns paths in place of files. Only the Python
+ *     processes that this peer has started do, since a path can name any file of this machine
  */
 public record HttpEndpoint(
     WorkType type,
@@ -28,7 +30,8 @@ public record HttpEndpoint(
     String payloadSchema,
     boolean enforcesSchema,
     @Nullable String example,
-    int concurrency) {
+    int concurrency,
+    boolean sharesWorkspace) {
 
   private static final Pattern HEADER_NAME = Pattern.compile("[!#$%&'*+.^_`|~0-9A-Za-z-]+");
   private static final Pattern HEADER_VALUE = Pattern.compile("[\\x20-\\x7e\\t]*");

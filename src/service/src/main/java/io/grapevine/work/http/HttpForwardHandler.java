@@ -3,6 +3,7 @@ package io.grapevine.work.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.machine.DiskFullException;
+import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.WorkType;
@@ -117,7 +118,8 @@ public final class HttpForwardHandler implements ReadinessReporter {
   }
 
   private WorkResult forward(WorkContext job) throws InterruptedException {
-    EndpointCall call = new EndpointCall(endpoint, client, slots, job);
+    Content payload = endpoint.sharesWorkspace() ? PathMessages.payload(job) : job.payload();
+    EndpointCall call = new EndpointCall(endpoint, client, slots, job, payload);
     EndpointResponse response;
     try {
       response = call.await();
@@ -132,7 +134,10 @@ public final class HttpForwardHandler implements ReadinessReporter {
     health.reached();
     breaker.answered(job.attempt().job());
     if (response.isSuccess()) {
-      return new WorkResult(response.content());
+      return new WorkResult(
+          endpoint.sharesWorkspace()
+              ? PathMessages.result(response.content(), job.workspace())
+              : response.content());
     }
     JsonNode body = response.json();
     job.log(body.path("log").stringValue(""));

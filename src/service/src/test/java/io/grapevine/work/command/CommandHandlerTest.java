@@ -6,16 +6,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
+import io.grapevine.testing.JobSamples;
 import io.grapevine.work.TestContext;
 import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
@@ -42,6 +45,47 @@ class CommandHandlerTest {
 
     assertThat(textOf(result)).isEqualTo(PAYLOAD);
     assertThat(job.logged()).hasToString("note\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "holiday.PNG, {input}, input.PNG",
+    "a.tar.gz, {input}, input.gz",
+    "a.0123456789, {input}, input.0123456789",
+    "a.0123456789a, {input}, input",
+    "a.$(id), {input}, input",
+    "a.b c, {input}, input",
+    "a.-rf, {input}, input",
+    "a.é, {input}, input",
+    ".profile, {input}, input",
+    "a.png, {input}.pdf, input.pdf"
+  })
+  void inputGetsAHarmlessSuffixUnlessTheCommandNamesOne(String name, String argument, String seen)
+      throws Exception {
+    WorkResult result = handler("ls", argument).run(jobWithFile(name));
+
+    assertThat(Path.of(textOf(result).strip())).hasFileName(seen);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "holiday.png, {output}.jpg, holiday.jpg, image/jpeg",
+    "notes, {output}.txt, notes.txt, text/plain",
+    "a.b.png, {output}, a.b, application/octet-stream"
+  })
+  void resultIsNamedAfterTheInput(String name, String output, String expected, String mediaType)
+      throws Exception {
+    Content result = handler("cp", "{input}", output).run(jobWithFile(name)).content();
+
+    assertThat(result.fileName()).hasValue(expected);
+    assertThat(result.mediaType()).isEqualTo(mediaType);
+    assertThat(JobSamples.readFiles(result)).containsExactly(JobSamples.blob(9));
+  }
+
+  @Test
+  void commandFindsItsFolderInAnEnvironmentVariable() throws Exception {
+    assertThat(textOf(handler("printenv", "GRAPEVINE_FILES").run(job)))
+        .isEqualTo(job.folder() + "\n");
   }
 
   @Test
@@ -132,6 +176,11 @@ class CommandHandlerTest {
 
     Files.createSymbolicLink(program, Path.of("/bin/sh"));
     await().until(() -> handler.readiness(Requirements.NONE).equals(Readiness.READY));
+  }
+
+  private static TestContext jobWithFile(String name) {
+    return new TestContext(
+        Content.ofFile(name, Content.BINARY, JobSamples.blob(9)), Duration.ofMinutes(1));
   }
 
   private String textOf(WorkResult result) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.coordination.machine.Workspace;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.FailureCode;
@@ -18,7 +19,6 @@ import io.grapevine.work.WorkFailedException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -280,8 +280,8 @@ class EndpointCallTest {
     }
 
     @Override
-    public Path folder() throws IOException {
-      return context.folder();
+    public Workspace workspace() {
+      return context.workspace();
     }
 
     @Override
