@@ -541,6 +541,30 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /api/v1/jobs/{id}/release:
+    post:
+      operationId: releaseJob
+      tags: [jobs]
+      summary: Release the files of a finished job
+      description: >-
+        Ends the hour for which the files of the job and its descendants must stay. They leave the client's quota, and are the first
+        to be deleted when room is short. They still stay for a successor, a retry or a callback. The call may be repeated.
+        The answer is 409 for an unfinished job and for a child. A reader of the job may not release it.
+      security: [{key: [submit]}]
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "204":
+          description: The job is released.
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/JobNotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "409": {$ref: "#/components/responses/WrongState"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/jobs/{id}/retry:
     post:
       operationId: retryJob
@@ -1018,6 +1042,7 @@ paths:
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
+        "413": {$ref: "#/components/responses/ContentTooLarge"}
         "429": {$ref: "#/components/responses/QuotaExceeded"}
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}

@@ -95,6 +95,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} deletes dead jobs before their time"
           description: The store has too many, and a deleted job cannot be retried. Pause the queue that fails and fix the cause, or raise grapevine.storage.max-kept and max-kept-size.
+      - alert: GrapevineResultsNearLimit
+        expr: max by (store) (grapevine_files_results_bytes / grapevine_files_results_limit_bytes) > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The results and dead jobs in the store {{ $labels.store }} are about to lose files"
+          description: Above the limit, the oldest files are deleted even if nobody has read them. Fetch and release or delete finished jobs, free some space, or raise grapevine.storage.max-results-size.
       - alert: GrapevineSchedulesStuck
         expr: max by (store) (grapevine_schedules_stuck) > 0
         for: 15m

@@ -123,7 +123,7 @@ group from the others, and its values.
 {{/*
 The environment variables that fit the disk quotas to the volume of the given group. Each quota is a percentage of what
 the peer's reserve leaves. A client's quota is part of that of all waiting jobs, and max-kept-size applies to the rows
-and to the files, of successes and of dead jobs. So they add up to 85 %, and the rest is for indexes and temporary files.
+of successes, to those of dead jobs, and to used payloads. So they add up to 100 %, but kept files give way to accepted jobs.
 A variable would hide the user's own setting, so it is left out if that appears in any spelling.
 */}}
 {{- define "grapevine.quotas" -}}
@@ -133,7 +133,7 @@ A variable would hide the user's own setting, so it is left out if that appears 
 {{- $size := .persistence.size }}
 {{- $mebibytes := div (mul (regexFind "[0-9]+" $size | atoi) (get $units (regexFind "[A-Za-z]+" $size))) $units.Mi }}
 {{- $usable := sub $mebibytes (min 128 (div $mebibytes 2)) }}
-{{- range $name, $percent := dict "JOBS_MAXWAITINGSIZE" 40 "JOBS_MAXCLIENTWAITINGSIZE" 30 "STORAGE_MAXKEPTSIZE" 10 "WORKER_MAXRESULTSDISK" 5 }}
+{{- range $name, $percent := dict "JOBS_MAXWAITINGSIZE" 40 "JOBS_MAXCLIENTWAITINGSIZE" 30 "STORAGE_MAXKEPTSIZE" 5 "STORAGE_MAXRESULTSSIZE" 40 "WORKER_MAXRESULTSDISK" 5 }}
 {{- if not (contains (splitList "_" $name | last | lower) $given) }}
 - name: GRAPEVINE_{{ $name }}
   value: {{ max 1 (div (mul $usable $percent) 100) }}MB

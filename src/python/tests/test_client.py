@@ -340,6 +340,18 @@ def test_old_id_leads_to_the_retry_of_a_job_and_of_its_successor(client: Client)
     assert client.job(first.id).pipe("mirror").result(PATIENCE) == 0.25
 
 
+def test_release_needs_a_finished_job_and_reaches_the_retry(client: Client) -> None:
+    job = client.submit("unserved")
+    job.cancel()
+    with pytest.raises(JobFailed):
+        job.result(PATIENCE)
+    job.release()
+    api(client, "POST", f"jobs/{job.id}/retry")
+    with pytest.raises(GrapevineError, match="Only a finished job"):
+        job.release()
+    job.cancel()
+
+
 def test_cancel_reaches_the_retry(client: Client) -> None:
     job = client.submit("unserved")
     job.cancel()

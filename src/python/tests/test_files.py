@@ -15,7 +15,7 @@ from grapevine import AsyncClient, Client, GrapevineError
 from grapevine._content import encode
 from grapevine._forms import Layout, packed
 from peer_tasks import locate, mirror
-from support import PATIENCE, connections_of
+from support import ON_LOOPBACK, PATIENCE, TESTS, connections_of, grapevine
 
 
 @pytest.fixture
@@ -67,6 +67,35 @@ def test_large_file_is_uploaded_once(
     assert client.submit("mirror", [data] * uses).result(PATIENCE) == [data] * uses
     assert list(client.map("reverse", [file, {"file": file}, data])) == [data[::-1]] * 3
     assert [it.method for it in requests if int(it.headers.get("Content-Length", 0)) >= size] == [method]
+
+
+def test_released_result_stays_while_there_is_room(either: Client) -> None:
+    job = either.submit("mirror", [data := os.urandom(100_000)])
+    job.result(PATIENCE)
+    job.release()
+    assert job.result(PATIENCE) == [data]
+
+
+def test_map_releases_only_a_result_with_files_and_after_yielding_it(
+    client: Client, requests: list[httpx.Request]
+) -> None:
+    results = client.map("mirror", [1, [b"a"], 2])
+    assert [sum(it.url.path.endswith("/release") for it in requests) for _ in results] == [0, 0, 1]
+
+
+def test_map_passes_more_files_than_the_quota_but_no_larger_one(tmp_path: Path) -> None:
+    settings = "--server.port=0", "--grapevine.jobs.max-client-waiting-size=1MB", *ON_LOOPBACK
+    values = [[os.urandom(300_000)] for _ in range(10)]
+    statuses: list[int] = []
+    with grapevine(tmp_path, "work", str(TESTS / "peer_tasks.py"), "--concurrency=1", *settings) as peer:
+        peer.expect("The web UI is at")
+        url, key = ((tmp_path / "data" / it).read_text().strip() for it in ("address", "access.key"))
+        with Client(url, key=key) as client:
+            connections_of(client).event_hooks["response"].append(lambda it: statuses.append(it.status_code))
+            assert list(client.map("mirror", values)) == values
+            with pytest.raises(GrapevineError, match="max-client-waiting-size"):
+                list(client.map("mirror", [[os.urandom(30 << 20)]]))
+    assert 429 in statuses and statuses.count(413) == 1
 
 
 def test_map_notices_that_a_file_has_changed(client: Client, tmp_path: Path) -> None:

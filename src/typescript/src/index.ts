@@ -325,6 +325,12 @@ export class Job<Result = unknown> {
     }
   }
 
+  /** Takes the files of this finished job out of the quota, and lets the peer delete them when it needs the room. */
+  async release(): Promise<void> {
+    await this.#state();
+    await this.#client.request(`${this.#path}/release`, { method: 'POST' });
+  }
+
   async #awaitSuccess({ onProgress, signal }: WaitOptions): Promise<JobState> {
     const headers = { Prefer: `wait=${onProgress ? 1 : 20}` };
     for (let reported = ''; ; await sleep(50)) {

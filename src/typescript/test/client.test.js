@@ -219,6 +219,16 @@ test('an old id leads to the latest retry', async () => {
   assert.match(await client.job(id).log(), new RegExp(retry.id));
 });
 
+test('release needs a finished job, and reaches the retry', async () => {
+  const job = await client.submit('unserved');
+  await job.cancel();
+  await assert.rejects(job.result(), JobFailed);
+  await job.release();
+  await client.request(`jobs/${job.id}/retry`, { method: 'POST' });
+  await assert.rejects(job.release(), { status: 409 });
+  await job.cancel();
+});
+
 test('cancel reaches the retry', async () => {
   const job = await client.submit('unserved');
   await job.cancel();

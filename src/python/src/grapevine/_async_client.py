@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import codecs
 import contextlib
+import copy
+import functools
 import json
 import math
 import os
@@ -11,7 +13,7 @@ import re
 import time
 import uuid
 from collections import Counter, deque
-from collections.abc import AsyncGenerator, AsyncIterator, Callable, Iterable, Mapping, Sized
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Iterable, Mapping, Sized
 from dataclasses import replace
 from pathlib import Path
 from typing import Any, Generic, TypeVar, cast
@@ -45,6 +47,7 @@ from grapevine._transport import Transport
 
 R = TypeVar("R")
 OnProgress = Callable[[int, str], object]
+_Submission = Callable[["AsyncClient"], Awaitable[list["AsyncJob[Any]"]]]
 
 RETRY_SECONDS = 60
 WAIT_SECONDS = 20
@@ -55,6 +58,7 @@ DIGESTS_PER_CALL = 1000
 MAX_INLINE_BYTES = 8 << 20
 SLOWEST_BYTES_PER_SECOND = 50_000
 _ANYTHING = Decoder(Any)
+_NO_ROOM = (429, 503)
 
 
 class AsyncClient:
@@ -68,6 +72,7 @@ class AsyncClient:
         self._finds_peer = not url and not key
         self._timeout = timeout
         self._io = Transport(self._url)
+        self._waits_for_room = True
 
     @property
     def url(self) -> str:
@@ -105,27 +110,43 @@ class AsyncClient:
     async def submit_many(
         self, type: str | Declared, payloads: Iterable[Any], **options: Any
     ) -> list[AsyncJob[Any]]:
-        return [job async for jobs in self._submit_in_bulk(type, payloads, options) for job in jobs]
+        return [
+            job async for submit in self._submissions(type, payloads, options) for job in await submit(self)
+        ]
 
     async def map(
         self, type: str | Declared, payloads: Iterable[Any], **options: Any
     ) -> AsyncGenerator[Any, None]:
-        pending: deque[AsyncJob[Any]] = deque()
-        calls = self._submit_in_bulk(type, payloads, options)
+        pending = _Pending()
+        impatient = copy.copy(self)
+        impatient._waits_for_room = False
+        ahead = float(BULK_JOBS)
+        calls = self._submissions(type, payloads, options)
         total = len(payloads) if isinstance(payloads, Sized) else None
         try:
             with tqdm(
                 desc=type if isinstance(type, str) else type.name, total=total, unit="job", disable=None
             ) as bar:
-                while (jobs := await anext(calls, None)) or pending:
-                    pending.extend(jobs or [])
-                    while len(pending) > (BULK_JOBS if jobs else 0):
-                        yield await pending[0].result()
-                        pending.popleft()
+                submit: _Submission | None = None
+                while (submit := submit or await anext(calls, None)) or pending.jobs:
+                    if submit:
+                        try:
+                            pending.jobs.extend(await submit(impatient if pending.jobs else self))
+                            submit, ahead = None, min(BULK_JOBS, ahead + 1 / (1 + ahead))
+                        except GrapevineError as refusal:
+                            if refusal.status not in _NO_ROOM or not pending.jobs:
+                                raise
+                            # Only collecting results frees the quota, and each refusal wastes an upload.
+                            ahead = 0.75 * len(pending.jobs)
+                    else:
+                        ahead = 0
+                    while len(pending.jobs) > ahead:
+                        yield await pending.first_result()
+                        await pending.jobs.popleft()._release_files()
                         bar.update()
         finally:
             with contextlib.suppress(GrapevineError):
-                for job in pending:
+                for job in pending.jobs:
                     await job.cancel()
 
     async def schedule(
@@ -202,17 +223,21 @@ class AsyncClient:
                 missing.remove(digest)
         return {place: digest for place, digest in digests.items() if digest not in missing}
 
-    async def _submit_in_bulk(
+    async def _submissions(
         self, task: str | Declared, payloads: Iterable[Any], options: dict[str, Any]
-    ) -> AsyncIterator[list[AsyncJob[Any]]]:
+    ) -> AsyncIterator[_Submission]:
+        """Yields the calls that submit these payloads through a client. Each may be repeated."""
         (type, options), result = self._resolve(task, options), _result_of(task)
         encode_item = encode if isinstance(task, str) else task._signature().payload
         texts: list[bytes] = []
         hashed: dict[object, str] = {}
 
-        async def flush() -> list[AsyncJob[Any]]:
-            answer = await self._post("jobs/bulk", Body(JSON, [b'{"jobs":[%b]}' % b",".join(texts)]))
-            texts.clear()
+        async def one(body: Body, key: str, client: AsyncClient) -> list[AsyncJob[Any]]:
+            job = await client._submit(type, body, key, options, result, hashed)
+            return [AsyncJob(self, job.id, job.duplicate, result)]
+
+        async def many(jobs: bytes, key: str, client: AsyncClient) -> list[AsyncJob[Any]]:
+            answer = await client._post("jobs/bulk", Body(JSON, [b'{"jobs":[%b]}' % jobs]), key)
             return [AsyncJob(self, it["id"], it.get("duplicate", False), result) for it in answer["items"]]
 
         for payload in payloads:
@@ -221,13 +246,14 @@ class AsyncClient:
             if texts and (
                 not text or len(texts) == BULK_JOBS or sum(map(len, texts)) + len(text) > BULK_BYTES
             ):
-                yield await flush()
+                yield functools.partial(many, b",".join(texts), str(uuid.uuid4()))
+                texts.clear()
             if not text or len(text) > BULK_BYTES:
-                yield [await self._submit(type, body, None, options, result, hashed)]
+                yield functools.partial(one, body, str(uuid.uuid4()))
             else:
                 texts.append(text)
         if texts:
-            yield await flush()
+            yield functools.partial(many, b",".join(texts), str(uuid.uuid4()))
 
     async def _post(self, path: str, body: Body, key: str | None = None, query: Any = None) -> Any:
         headers = {"Idempotency-Key": key or str(uuid.uuid4())}
@@ -257,7 +283,10 @@ class AsyncClient:
             if self._timeout is not None or deadline == math.inf:
                 give_up = min(give_up, now + (RETRY_SECONDS if self._timeout is None else self._timeout))
             pause = int(asked) if asked.isdecimal() and int(asked) else min(2 * pause, 5)
-            if error.status not in (None, 429, 502, 503, 504) or now + pause > give_up:
+            is_repeated = (
+                self._waits_for_room if error.status in _NO_ROOM else error.status in (None, 502, 504)
+            )
+            if not is_repeated or now + pause > give_up:
                 raise error
             await self._io.sleep(max(0, min(pause, deadline - now)))
             if now + pause >= deadline:
@@ -305,6 +334,7 @@ class AsyncJob(Generic[R]):
         self.id, self.duplicate = id, duplicate
         self._client, self._io, self._decoder = client, client._io, result
         self._latest = id  # This is the id of the latest retry that is known.
+        self._may_have_files = True
 
     @property
     def _path(self) -> str:
@@ -345,7 +375,11 @@ class AsyncJob(Generic[R]):
         folder: str | Path | None = None,
     ) -> R:
         deadline = _deadline(timeout)
-        about = (await self._await_success(deadline, on_progress))["result"] or {}
+        return await self._result(await self._await_success(deadline, on_progress), folder, deadline)
+
+    async def _result(self, state: Any, folder: str | Path | None = None, deadline: float = math.inf) -> R:
+        about = state["result"] or {}
+        self._may_have_files = bool(about.get("files")) or about.get("size", 0) > SMALL_BYTES
         body = _described(about)
         try:
             if _is_composite(about) or self._decoder.takes_raw(body):
@@ -478,6 +512,16 @@ class AsyncJob(Generic[R]):
             return self._latest != ended and await self.cancel()
         return True
 
+    async def release(self) -> None:
+        await self._state()
+        await self._client._send("POST", f"{self._path}/release")
+
+    async def _release_files(self) -> None:
+        """Saves the call for a small result, which is in no quota."""
+        if self._may_have_files:
+            with contextlib.suppress(GrapevineError):  # The files then leave the quota after an hour.
+                await self._client._send("POST", f"{self._path}/release")
+
     @contextlib.asynccontextmanager
     async def _stream(self, part: str, **request: Any) -> AsyncIterator[httpx.Response]:
         response = await self._client._send("GET", f"{self._path}/{part}", stream=True, **request)
@@ -506,6 +550,34 @@ class AsyncJob(Generic[R]):
                     f"Job {self.id} is still {state['status']}. {state['waitsFor'] or ''}".strip()
                 )
             await self._io.sleep(0.05)
+
+
+class _Pending:
+    """The jobs of a `map` whose results were not yielded yet, in order."""
+
+    def __init__(self) -> None:
+        self.jobs: deque[AsyncJob[Any]] = deque()
+        self._early: dict[str, Any] = {}
+
+    async def first_result(self) -> Any:
+        first = self.jobs[0]
+        if first.id in self._early:
+            return self._early.pop(first.id)
+        while not (state := await first._state(wait=5, headers={"Prefer": "wait=5"}))["finishedAt"]:
+            is_kept = any(it.get("contact") == "RESULT_WAITING" for it in state["attempts"])
+            if is_kept or "no room" in (state["waitsFor"] or ""):
+                await self._collect_later_results()
+            await first._io.sleep(0.05)
+        if state["status"] != "SUCCEEDED":
+            raise JobFailed(state)
+        return await first._result(state)
+
+    async def _collect_later_results(self) -> None:
+        """Later results may have taken the room that the first one waits for."""
+        for job in list(self.jobs)[1:]:
+            if job.id not in self._early and (state := await job._state())["status"] == "SUCCEEDED":
+                self._early[job.id] = await job._result(state)
+                await job._release_files()
 
 
 def _result_of(type: str | Declared) -> Decoder:

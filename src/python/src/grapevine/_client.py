@@ -74,6 +74,7 @@ class Client:
         The items are those of `submit_many`, so `map(task, items)` yields what `task(item)` returns.
 
         Up to a thousand jobs are submitted ahead. They are cancelled if one fails or the iterator is closed.
+        Each job is released after its result was yielded, so the files may exceed the quota and the disk.
         """
         return _iterate(self._calls.map(type, payloads, **options))
 
@@ -187,3 +188,7 @@ class Job(Generic[R]):
     def cancel(self) -> bool:
         """Cancels the job. Returns False if it had ended already."""
         return complete(self._calls.cancel())
+
+    def release(self) -> None:
+        """Takes the files of this finished job out of the quota, and lets the peer delete them for room."""
+        complete(self._calls.release())

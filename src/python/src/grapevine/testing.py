@@ -77,7 +77,7 @@ class _InlinePeer:
                 return httpx.Response(200, content=b"".join(self._files[digest]))
             case ["jobs", _, "cancel"]:
                 return httpx.Response(409, json={"detail": "The job has ended already."})
-            case ["jobs", _, "log"] | ["schedules", _]:
+            case ["jobs", _, "log" | "release"] | ["schedules", _]:
                 return httpx.Response(200)
         return httpx.Response(404, json={"detail": "No such job has ended within inline()."})
 

@@ -216,3 +216,17 @@ tests:
       - {series: 'grapevine_machines{machine="a",state="paused"}', values: '1x9'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="GrapevineMachineCannotWork",alertstate="firing"})', eval_time: 5m, exp_samples: []}
+  - name: GrapevineResultsNearLimit fires when results stay above four fifths of their limit
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_files_results_bytes{store="a"}', values: '81x20'}
+      - {series: 'grapevine_files_results_limit_bytes{store="a"}', values: '100x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineResultsNearLimit",alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 1}]}
+  - name: GrapevineResultsNearLimit is silent when some are released
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_files_results_bytes{store="a"}', values: '95x3 80x16'}
+      - {series: 'grapevine_files_results_limit_bytes{store="a"}', values: '100x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineResultsNearLimit",alertstate="firing"})', eval_time: 6m, exp_samples: []}

@@ -233,7 +233,7 @@ class Cluster:
 
     def age_files(self):
         """Ends the hour for which a store keeps an upload, and PostgreSQL a copy whose job was never stored."""
-        age_uploads = "UPDATE {}file_uses SET since = 0 WHERE role = 'UPLOAD'"
+        age_uploads = "UPDATE {}file_uses SET since = 0, review_at = 0 WHERE role = 'UPLOAD'"
         for peer in self.one_for_each_store():
             if self.options.sqlite:
                 peer.stop()  # It holds the write lock.
@@ -241,7 +241,7 @@ class Cluster:
                 peer.start()
             else:
                 self._query(peer, age_uploads)
-                self._query(peer, "UPDATE {}blobs SET kept_until = 0 WHERE kept_until > 0")
+                self._query(peer, "UPDATE {}blobs SET kept_until = 1 WHERE kept_until > 0")
         assert self.await_ready(self.requesters), "A requester is not ready. See its log."
 
     def blobs_in_folders(self):

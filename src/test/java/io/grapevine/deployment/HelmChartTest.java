@@ -715,18 +715,19 @@ class HelmChartTest {
 
   @ParameterizedTest
   @CsvSource({
-    "requester.replicas=1, 1587MB/1190MB/396MB/198MB",
-    "requester.persistence.size=1G, 330MB/247MB/82MB/41MB",
-    "requester.persistence.size=200Mi, 40MB/30MB/10MB/5MB",
-    "requester.persistence.size=4Ti, 1677670MB/1258252MB/419417MB/209708MB",
-    "configuration.grapevine.jobs.max-waiting-size=3GB, /1190MB/396MB/198MB",
-    "requester.configuration.grapevine.storage.maxKeptSize=1GB, 1587MB/1190MB//198MB",
-    "requester.extraEnv[0].name=GRAPEVINE_JOBS_MAX_CLIENT_WAITING_SIZE, 1587MB//396MB/198MB",
-    "requester.persistence.enabled=false, ///",
-    "storage.bucket=s3://files, ///",
-    "storage.url=jdbc:postgresql://db/jobs, ///",
-    "requester.configuration.grapevine.storage.url=jdbc:postgresql://db/jobs, ///",
-    "requester.extraEnv[0].name=GRAPEVINE_STORAGE_URL, ///"
+    "requester.replicas=1, 1587MB/1190MB/198MB/1587MB/198MB",
+    "requester.persistence.size=1G, 330MB/247MB/41MB/330MB/41MB",
+    "requester.persistence.size=200Mi, 40MB/30MB/5MB/40MB/5MB",
+    "requester.persistence.size=4Ti, 1677670MB/1258252MB/209708MB/1677670MB/209708MB",
+    "configuration.grapevine.jobs.max-waiting-size=3GB, /1190MB/198MB/1587MB/198MB",
+    "requester.configuration.grapevine.storage.maxKeptSize=1GB, 1587MB/1190MB//1587MB/198MB",
+    "configuration.grapevine.storage.max-results-size=1GB, 1587MB/1190MB/198MB//198MB",
+    "requester.extraEnv[0].name=GRAPEVINE_JOBS_MAX_CLIENT_WAITING_SIZE, 1587MB//198MB/1587MB/198MB",
+    "requester.persistence.enabled=false, ////",
+    "storage.bucket=s3://files, ////",
+    "storage.url=jdbc:postgresql://db/jobs, ////",
+    "requester.configuration.grapevine.storage.url=jdbc:postgresql://db/jobs, ////",
+    "requester.extraEnv[0].name=GRAPEVINE_STORAGE_URL, ////"
   })
   void quotasFollowTheVolumeOfSqliteUnlessTheyAreSet(String setting, String quotas) {
     JsonNode peers = requester(setting);
@@ -735,6 +736,7 @@ class HelmChartTest {
                 "JOBS_MAXWAITINGSIZE",
                 "JOBS_MAXCLIENTWAITINGSIZE",
                 "STORAGE_MAXKEPTSIZE",
+                "STORAGE_MAXRESULTSSIZE",
                 "WORKER_MAXRESULTSDISK"))
         .map(name -> environment(peers, "GRAPEVINE_" + name))
         .containsExactly(quotas.split("/", -1));

@@ -214,7 +214,7 @@ class WhoMayIT {
   }
 
   @Test
-  void runNowAndDeletionAreForwardedForTheSubmitterButNotForAReader() {
+  void runNowReleaseAndDeletionAreForwardedForTheSubmitterButNotForAReader() {
     String job =
         ada.send("POST", JOBS, "{" + ECHO + "1,\"delay\":\"2h\",\"readers\":[\"boss@nas\"]}")
             .headers()
@@ -225,6 +225,9 @@ class WhoMayIT {
     assertThat(user("Member").send("POST", job + "/run", "").statusCode()).isEqualTo(403);
     assertThat(adaAtNas.send("POST", job + "/run", "").statusCode()).isEqualTo(202);
     await().atMost(PATIENCE).until(() -> ada.get(job + "/result").statusCode() == 200);
+
+    assertThat(user("Member").send("POST", job + "/release", "").statusCode()).isEqualTo(403);
+    assertThat(adaAtNas.send("POST", job + "/release", "").statusCode()).isEqualTo(204);
 
     assertThat(user("Member").send("DELETE", job, "").statusCode()).isEqualTo(403);
     assertThat(adaAtNas.send("DELETE", job, "").statusCode()).isEqualTo(204);

@@ -40,6 +40,14 @@ public interface CoordinationService {
    */
   Optional<Submission> upload(String client, Blob file);
 
+  /** Why a payload of so many bytes can never be accepted; empty if it can. */
+  default Optional<Submission> refusalOfSize(long bytes) {
+    return Optional.empty();
+  }
+
+  /** See {@link JobStore#release}. */
+  void release(JobId job);
+
   /** What a job waits for; empty if it has a worker, or is not an unfinished job of this peer. */
   Optional<WaitReason> waitReason(JobId id);
 

@@ -59,6 +59,9 @@ public interface JobFiles {
   /** The same for all clients. */
   long heldBytes();
 
+  /** The bytes on this peer's disk that would give way to new jobs. Never waits. */
+  long disposableBytes();
+
   /** Adds to a client's held bytes until they are counted again. Never waits. */
   void charge(String client, long bytes);
 }

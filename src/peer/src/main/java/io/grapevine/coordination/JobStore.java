@@ -131,6 +131,17 @@ public interface JobStore extends JobReader, AutoCloseable {
   Set<JobId> delete(List<JobId> ids);
 
   /**
+   * Ends the hour for which the files of a finished job and its descendants must stay. They leave
+   * its client's quota, and are the first to go when room is short. Waits for the store.
+   */
+  void release(JobId job);
+
+  /** The highest id of any stored job. Waits for the store. */
+  default Optional<JobId> highestId() {
+    return Optional.empty();
+  }
+
+  /**
    * Fails the write of an award, and of the entries behind it, while the job's queue is paused or
    * at its rate limit. As after any failed write, the job has to be read again.
    */

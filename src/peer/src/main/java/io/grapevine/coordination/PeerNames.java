@@ -177,7 +177,7 @@ public final class PeerNames {
     Entry stored = before == null ? new Entry("", null, false) : before.stored();
     names.put(peer, new Known(latest, stored, true));
     counts.merge(name, 1, Integer::sum);
-    if (!stored.name().equals(name) || isLater(latest.lastSeen(), stored.lastSeen())) {
+    if (!stored.name().equals(name) || isWorthStoring(latest.lastSeen(), stored.lastSeen())) {
       store(peer);
     }
     if (names.size() > MAX_SIZE) {
@@ -210,8 +210,9 @@ public final class PeerNames {
     }
   }
 
-  private static boolean isLater(@Nullable Instant seen, @Nullable Instant stored) {
-    return seen != null && (stored == null || seen.isAfter(stored.plus(STORE_INTERVAL)));
+  private static boolean isWorthStoring(@Nullable Instant seen, @Nullable Instant stored) {
+    return seen != null
+        && (stored == null || Duration.between(stored, seen).abs().compareTo(STORE_INTERVAL) > 0);
   }
 
   /** Persists a peer's latest entry now, for example because no further announcement may come. */

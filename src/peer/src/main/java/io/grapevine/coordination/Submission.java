@@ -23,6 +23,9 @@ public sealed interface Submission {
   /** A value is outside the limits of this peer. */
   record OutOfRange(String field, String detail) implements Submission {}
 
+  /** The payload alone exceeds a limit of this peer, so no wait can help. */
+  record TooLarge(String detail) implements Submission {}
+
   /** The store has as many unfinished jobs as it may. */
   record QueueFull(Duration retryAfter) implements Submission {}
 

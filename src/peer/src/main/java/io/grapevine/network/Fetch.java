@@ -149,6 +149,8 @@ final class Fetch {
       receiver.failed(new IOException(failure.getMessage(), failure));
     } catch (InterruptedException _) {
       // The attempt has ended.
+    } finally {
+      scope.expectNoMore();
     }
   }
 
@@ -161,7 +163,7 @@ final class Fetch {
       }
     }
     if (!missing.isEmpty()) {
-      scope.requireRoom(missing.stream().mapToLong(downloads::remaining).sum());
+      scope.expect(missing.stream().mapToLong(downloads::remaining).sum());
       receiver.begins();
     }
     // A fetch has no claim while it waits for another, so two cannot wait for each other.

@@ -3,7 +3,6 @@ package io.grapevine.network;
 import static io.grapevine.network.wire.WireFields.require;
 
 import io.grapevine.coordination.machine.DiskFullException;
-import io.grapevine.coordination.machine.DiskRoom;
 import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Client;
@@ -371,10 +370,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
 
   /** Fails this attempt only, because another worker may have the right that this one lacks. */
   private void refuseList(String reason) {
-    refuse("The list of children was refused: " + reason);
-  }
-
-  private void refuse(String detail) {
+    String detail = "The list of children was refused: " + reason;
     Failure refusal = Failure.transientFailure(FailureCode.WORK_FAILED, detail);
     report(new AttemptEvent.WorkFailed(award.attempt(), refusal, true, Duration.ZERO));
     abandon(AttemptEnd.INVALID_RESULT);
@@ -453,13 +449,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
       this.message = message;
       this.receipt = receipt;
       this.scope =
-          context
-              .config()
-              .folder()
-              .of(
-                  job.id(),
-                  award.worker(),
-                  isOfTree(message) ? DiskRoom::forTrees : DiskRoom::forResults);
+          context.config().folder().forResultOf(job.id(), award.worker(), !isOfTree(message));
     }
 
     void begin(Bytes bytes) throws IOException {
@@ -479,14 +469,18 @@ final class OutgoingAttempt implements WorkStream.Receiver {
       }
     }
 
-    /** Its files are on this disk already, so those of a tree must not wait there for room. */
+    /**
+     * Its files are on this disk already, where they would take the very room that a tree waits
+     * for. So they are dropped, and the job waits in their place.
+     */
     private void receiveOwn(Content content) throws IOException {
       try {
         if (isOfTree(message) && content.hasBlobs()) {
           scope.requireRoom(0);
         }
       } catch (DiskFullException _) {
-        refuse("The disk of the requester has no room for the files of this tree of jobs.");
+        report(new AttemptEvent.ResultAnnounced(award.attempt(), false, true));
+        abandon(AttemptEnd.HANDED_BACK);
         return;
       }
       fetched(content);

@@ -480,4 +480,7 @@ public final class FakeCoordinationService
   public void cancelAll(List<JobSpec> jobs, String reason) {
     jobs.forEach(job -> cancel(job.id(), reason));
   }
+
+  @Override
+  public void release(JobId job) {}
 }

@@ -54,4 +54,9 @@ public interface StubJobFiles extends JobFiles {
 
   @Override
   default void charge(String client, long bytes) {}
+
+  @Override
+  default long disposableBytes() {
+    return 0;
+  }
 }

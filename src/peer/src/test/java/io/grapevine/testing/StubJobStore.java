@@ -43,4 +43,7 @@ public interface StubJobStore extends JobStore, StubJobReader {
   default boolean isDurable() {
     return true;
   }
+
+  @Override
+  default void release(JobId job) {}
 }

@@ -18,7 +18,7 @@ public enum AttemptEnd {
   INVALID_RESULT,
   /** The attempt exceeded the job's {@code attemptTimeout}. */
   TIMED_OUT,
-  /** The worker is about to stop, and gave the job back after it had begun. */
+  /** The worker is about to stop or has no room, and gave the job back after it had begun. */
   HANDED_BACK,
   /** The worker returned the job unstarted, because it is shutting down or hit a rate limit. */
   NOT_BEGUN,

@@ -30,6 +30,11 @@ public record Failure(
    */
   public static final String SCHEMA_ATTRIBUTE = "payload-schema";
 
+  /** The detail with which a peer's own worker defers a job whose result would not fit. */
+  public static final String AWAITS_ROOM =
+      "the disk of this peer has no room for further results, until finished jobs are released,"
+          + " deleted or an hour old";
+
   private static final int MAX_SCHEMA_LENGTH = 64;
 
   /** The maximum length of a stack trace, in characters. */

@@ -644,7 +644,9 @@ final class JobAttempts implements WaitingJob {
     }
     attempt.failure = failure;
     keepSlot(attempt, event.slotFor());
-    if (isLimit) {
+    if (isChildWithoutRoom(attempt, failure) && registry.stalledTrees().stalled(spec, now())) {
+      failAsStalled(attempt);
+    } else if (isLimit) {
       if (failure.code() == FailureCode.THROTTLED) {
         registry.throttle().refused(spec, attempt, failure, now());
       }
@@ -689,11 +691,25 @@ final class JobAttempts implements WaitingJob {
 
   private void resultAnnounced(Attempt attempt, AttemptEvent.ResultAnnounced event) {
     if (!event.hasRoom() && event.isOfTree() && registry.stalledTrees().stalled(spec, now())) {
-      end(attempt, AttemptEnd.CANCELLED, StalledTrees.NO_ROOM.detail());
-      failForGood(attempt, StalledTrees.NO_ROOM);
+      failAsStalled(attempt);
+    } else if (!event.hasRoom() && event.isOfTree() && attempt.worker.equals(config.self())) {
+      // This peer's own worker keeps no such result, because it shares the full disk.
+      attempt.failure = StalledTrees.DROPPED;
+      failOver(attempt, AttemptEnd.HANDED_BACK, Failure.AWAITS_ROOM, true);
     } else {
       detector.resultAnnounced(attempt, event.hasRoom());
     }
+  }
+
+  private boolean isChildWithoutRoom(Attempt attempt, Failure failure) {
+    return spec.parent() != null
+        && attempt.worker.equals(config.self())
+        && failure.detail().equals(Failure.AWAITS_ROOM);
+  }
+
+  private void failAsStalled(Attempt attempt) {
+    end(attempt, AttemptEnd.CANCELLED, StalledTrees.NO_ROOM.detail());
+    failForGood(attempt, StalledTrees.NO_ROOM);
   }
 
   private void resultReceived(Attempt attempt, AttemptEvent.ResultReceived event) {

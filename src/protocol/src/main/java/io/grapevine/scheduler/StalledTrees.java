@@ -25,6 +25,10 @@ public final class StalledTrees {
           "The disk of the requester has had no room for this tree of jobs for ten minutes. Free"
               + " some space, and retry the job.");
 
+  /** The requester's own worker has dropped a result, and runs the job again after a while. */
+  static final Failure DROPPED =
+      new Failure(FailureCode.DEFERRED, Failure.AWAITS_ROOM, true, Duration.ofSeconds(30));
+
   private static final int MAX_TREES = 10_000;
 
   /** When each began to wait, by the parent of the waiting jobs. */

@@ -2,6 +2,7 @@ package io.grapevine.worker;
 
 import io.grapevine.job.Usage;
 import io.grapevine.job.data.Digest;
+import java.time.Duration;
 import java.time.Instant;
 
 /**
@@ -13,6 +14,11 @@ import java.time.Instant;
  */
 public record StoredResult(
     Assignment assignment, Digest digest, long size, Usage usage, Instant since) {
+
+  /** The same result by a clock that is ahead by this much. */
+  public StoredResult shifted(Duration by) {
+    return new StoredResult(assignment, digest, size, usage, since.plus(by));
+  }
 
   StoredResult notAfter(Instant latest) {
     return since.isAfter(latest) ? new StoredResult(assignment, digest, size, usage, latest) : this;

@@ -489,7 +489,8 @@ final class SchedulerFixture {
     }
   }
 
-  private void free(AttemptId attempt) {
+  /** The worker forgets this attempt, without a word to the scheduler. */
+  void free(AttemptId attempt) {
     Machine machine = running.remove(attempt);
     if (machine == null || machine.held.remove(attempt)) {
       return;

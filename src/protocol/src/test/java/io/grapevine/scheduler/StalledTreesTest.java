@@ -9,10 +9,13 @@ import io.grapevine.job.AttemptId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.Outcome;
 import io.grapevine.job.Receipt;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -55,6 +58,45 @@ class StalledTreesTest {
     fixture.run(StalledTrees.PATIENCE);
     lacksRoom(1);
     assertThat(fixture.outcome(1)).isPresent();
+  }
+
+  @Test
+  void droppedResultOfTheOwnWorkerSpendsNoAttempt() {
+    SchedulerFixture alone = dropOwnResultsFor(Duration.ofMinutes(5));
+    alone.run(Duration.ofMinutes(5));
+
+    assertThat(alone.started).hasSizeBetween(3, 11);
+    assertThat(alone.succeeded()).isOne();
+  }
+
+  @Test
+  void treeOfTheOwnWorkerFailsAfterTenMinutesToo() {
+    assertThat(dropOwnResultsFor(StalledTrees.PATIENCE).outcome(1)).isEmpty();
+    assertThat(dropOwnResultsFor(StalledTrees.PATIENCE.plusMinutes(2)).outcome(1))
+        .get()
+        .returns(JobStatus.FAILED, Outcome::status)
+        .asString()
+        .contains(StalledTrees.NO_ROOM.detail());
+  }
+
+  /** Runs a child with a single attempt on a peer that is its own only worker. */
+  private static SchedulerFixture dropOwnResultsFor(Duration time) {
+    SchedulerFixture alone = new SchedulerFixture();
+    alone.worker(SchedulerFixture.number(SchedulerFixture.SELF), 1, Duration.ofSeconds(2));
+    JobOptions options =
+        JobSamples.OPTIONS.toBuilder().timeout(Duration.ofDays(2)).maxAttempts(1).build();
+    alone.submit(new JobSpec(job(1), JobSamples.ECHO, content(""), options, job(100), "ada"));
+    Set<AttemptId> dropped = new HashSet<>();
+    for (long second = 0; second < time.toSeconds(); second++) {
+      alone.run(SchedulerFixture.SECOND);
+      for (AttemptId attempt : alone.started) {
+        if (dropped.add(attempt)) {
+          alone.free(attempt);
+          alone.news(new AttemptEvent.ResultAnnounced(attempt, false, true));
+        }
+      }
+    }
+    return alone;
   }
 
   private void lacksRoom(int number) {

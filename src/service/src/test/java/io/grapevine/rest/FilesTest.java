@@ -13,6 +13,7 @@ import io.grapevine.service.GrapevineService;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -42,6 +43,7 @@ import tools.jackson.databind.JsonNode;
 class FilesTest {
   private static final String ADA = "ada-0123456789abcdef";
   private static final String BOB = "bob-0123456789abcdef";
+  private static final String EVE = "eve-0123456789abcdef";
   private static final String FORM = "multipart/form-data; boundary=AbC";
   private static final String TYPE = "Content-Type";
   private static final String DISPOSITION = "Content-Disposition";
@@ -93,6 +95,8 @@ class FilesTest {
             "--grapevine.access.keys.ada.right=submit",
             "--grapevine.access.keys.bob.key=" + BOB,
             "--grapevine.access.keys.bob.right=submit",
+            "--grapevine.access.keys.eve.key=" + EVE,
+            "--grapevine.access.keys.eve.right=submit",
             "--grapevine.access.key-file=" + data.resolve("access.key"),
             "--grapevine.identity.key-file=" + data.resolve("peer.key"),
             "--grapevine.http.endpoints.mirror=" + url,
@@ -351,6 +355,84 @@ class FilesTest {
   }
 
   @Test
+  void payloadAboveTheQuotaIsRefusedForGoodWithTheNameOfTheLimit() throws Exception {
+    String content = "3".repeat((4 << 20) + 1);
+
+    for (var refused :
+        List.of(
+            upload(ADA, content),
+            submit(ADA, "mirror", form(file("a", "a", content))),
+            submit(ADA, "mirror", content, TYPE, "text/plain"))) {
+      assertThat(answer(refused, 413, "Problem").path("detail").asString())
+          .contains("4194304", "grapevine.jobs.max-client-waiting-size");
+      assertThat(refused.headers().firstValue("Retry-After")).isEmpty();
+    }
+    assertThat(isMissing(ADA, content)).isTrue();
+  }
+
+  @Test
+  void payloadFarAboveTheQuotaIsRefusedBeforeItIsSent() throws Exception {
+    int port = peer.getEnvironment().getRequiredProperty("local.server.port", Integer.class);
+    String head =
+        String.join(
+            "\r\n",
+            "POST /api/v1/queues/mirror/jobs HTTP/1.1",
+            "Host: 127.0.0.1",
+            "Authorization: Bearer " + ADA,
+            "Content-Type: text/plain",
+            "Content-Length: 6000000",
+            "\r\n");
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      socket.setSoTimeout(60_000);
+      socket.getOutputStream().write(head.getBytes(UTF_8));
+
+      assertThat(socket.getInputStream().readNBytes(12)).asString(UTF_8).isEqualTo("HTTP/1.1 413");
+    }
+  }
+
+  @Test
+  void releaseFreesTheQuotaButKeepsTheFileAndMayBeRepeated() throws Exception {
+    String first = "4".repeat(3_000_000);
+    String second = "5".repeat(3_000_000);
+    JsonNode job = succeeded(submit(EVE, "mirror", form(file("a", "a", first))));
+    answer(upload(EVE, second), 429, "Problem");
+
+    assertThat(release(EVE, job).statusCode()).isEqualTo(204);
+
+    await().atMost(Duration.ofMinutes(1)).until(() -> upload(EVE, second).statusCode() == 204);
+    assertThat(release(EVE, job).statusCode()).isEqualTo(204);
+    assertThat(digest(call(EVE, "GET", job.at("/result/files/0/url").asString(), "").body()))
+        .isEqualTo(digest(first));
+  }
+
+  @Test
+  void releaseIsRefusedToAReaderAndToAStranger() throws Exception {
+    String shared = quoted("{'type':'mirror','payload':1,'readers':['bob']}");
+    JsonNode job = succeeded(call(ADA, "POST", "jobs", shared, TYPE, Content.JSON));
+
+    answer(release(BOB, job), 403, "Problem");
+    answer(release(EVE, job), 404, "Problem");
+  }
+
+  @Test
+  void releaseNeedsTheRootOfAFinishedTree() throws Exception {
+    JsonNode waiting =
+        answer(submit(ADA, "unserved", "x", TYPE, "text/plain", "Prefer", "wait=0"), 202, "Job");
+    JsonNode dead =
+        answer(
+            submit(ADA, "split", quoted("{'type':'reject','payload':1}\n"), TYPE, "text/plain"),
+            200,
+            "Job");
+    JsonNode child = answer(get("jobs/" + dead.at("/failure/job").asString()), 200, "Job");
+
+    assertThat(answer(release(ADA, waiting), 409, "Problem").path("detail").asString())
+        .contains("Only a finished job");
+    assertThat(answer(release(ADA, child), 409, "Problem").path("detail").asString())
+        .contains(dead.path("id").asString());
+    assertThat(release(ADA, dead).statusCode()).isEqualTo(204);
+  }
+
+  @Test
   void linkServesRangesWithSafeHeaders() throws Exception {
     String link =
         run("mirror", form(part("a", "; filename=a.html\r\nContent-Type: text/html", LARGE)))
@@ -529,6 +611,10 @@ class FilesTest {
         .map(it -> it.at("/failure/detail").asString())
         .allMatch(it -> it.startsWith("application/json, piped: true"));
     assertThat(plain.at("/failure/detail").asString()).startsWith("application/json, piped: null");
+  }
+
+  private static HttpResponse<String> release(String key, JsonNode job) throws Exception {
+    return call(key, "POST", pathOf(job) + "/release", "");
   }
 
   private static JsonNode retried(JsonNode job) throws Exception {

@@ -58,6 +58,7 @@ class StrangersTourTest extends RestTest {
           "deleteJob",
           "deleteJobs",
           "runJobNow",
+          "releaseJob",
           "runSchedule",
           "putSchedule",
           "deleteSchedule");

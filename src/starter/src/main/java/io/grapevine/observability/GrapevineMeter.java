@@ -107,6 +107,18 @@ public enum GrapevineMeter {
   MACHINE_VERSIONS(
       GAUGE, "Workers with a version of Grapevine and of their code", "machine", "version", "code"),
   FILES_STORED("bytes", GAUGE, "Files in the store, each counted once for each client", "store"),
+  FILES_RESULTS(
+      "bytes", GAUGE, "Files of results and of dead jobs that were not released", "store"),
+  FILES_RESULTS_LIMIT(
+      "bytes",
+      GAUGE,
+      "The size above which those files are deleted after their first hour",
+      "store"),
+  FILES_EVICTED(
+      COUNTER,
+      "Files that were deleted for lack of room: of results and dead jobs (result), or released"
+          + " ones and payloads of successes (disposable)",
+      "kind"),
   FILES_MOVED("bytes", COUNTER, "Files and large values that went between peers", "direction"),
   PEERS_KNOWN(GAUGE, "Peers in the directory"),
   DISCOVERY_DIALS(COUNTER, "Dials of peers that discovery has found: reached or failed", "end"),

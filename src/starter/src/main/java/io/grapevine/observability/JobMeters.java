@@ -149,6 +149,7 @@ public final class JobMeters implements CoordinationListener {
           Submission.Repeated _,
           Submission.KeyConflict _,
           Submission.InvalidPayload _,
+          Submission.TooLarge _,
           Submission.OutOfRange _ -> {}
     }
   }

@@ -149,8 +149,17 @@ class ObservabilityConfiguration {
         STORE_WRITES.counts(registry, writer, it -> it.stats().writes());
         STORE_WRITES_FAILED.counts(registry, writer, it -> it.stats().failed());
         STORE_WRITES_WAITING.gauge(registry, () -> writer.stats().queued());
-        GrapevineMeter.FILES_STORED.gauge(
-            registry, peer.backend()::fileBytes, persistence.network().storeId());
+        var backend = peer.backend();
+        String store = persistence.network().storeId();
+        GrapevineMeter.FILES_STORED.gauge(registry, () -> backend.fileUsage().storedBytes(), store);
+        GrapevineMeter.FILES_RESULTS.gauge(
+            registry, () -> backend.fileUsage().resultBytes(), store);
+        GrapevineMeter.FILES_RESULTS_LIMIT.gauge(
+            registry, () -> backend.fileUsage().maxResultBytes(), store);
+        GrapevineMeter.FILES_EVICTED.counts(
+            registry, backend, it -> it.fileUsage().lost(), "result");
+        GrapevineMeter.FILES_EVICTED.counts(
+            registry, backend, it -> it.fileUsage().disposed(), "disposable");
         JOBS_DEAD_DELETED_EARLY.counts(
             registry, peer.coordination().store().queue(), StoredQueue::deadJobsDeletedEarly);
       };

@@ -251,6 +251,8 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
           throw new JobRejectedException(Reason.INVALID, describe(errors), null);
       case Submission.OutOfRange(String field, String detail) ->
           throw new JobRejectedException(Reason.INVALID, field + " " + detail, null);
+      case Submission.TooLarge(String detail) ->
+          throw new JobRejectedException(Reason.INVALID, detail, null);
       case Submission.QueueFull(Duration delay) ->
           throw new JobRejectedException(
               Reason.OVERLOADED,

@@ -249,12 +249,16 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
   }
 
   private void relayLeftBehind() {
-    long youngest = peer.now().minus(HEAD_START).toEpochMilli();
+    // An id is ahead of a clock that was set back, and then tells no age.
+    long now = peer.now().toEpochMilli();
     List<JobId> page = table.idsAfter(null);
     while (isRunning && !page.isEmpty()) {
       List<JobId> left =
           page.stream()
-              .filter(job -> job.epochMillis() <= youngest && !super.isPending(job))
+              .filter(
+                  job ->
+                      Math.abs(now - job.epochMillis()) >= HEAD_START.toMillis()
+                          && !super.isPending(job))
               .filter(job -> !relaying.containsKey(job) && !relayed.contains(job))
               .toList();
       // A row that the store refuses stays, and does not hold up those behind it.

@@ -8,9 +8,9 @@ import java.nio.file.Path;
  * reserve for work that was accepted already:
  *
  * <pre>
- * below 144 MiB  the store takes no more files of trees
+ * below 144 MiB  results with files wait at their workers, if finished jobs will free the room
  * below 128 MiB  no new job is accepted, and logs are dropped
- * below  64 MiB  results wait at their workers
+ * below  64 MiB  all other results wait too
  * below  16 MiB  the worker is unable to work
  * below   8 MiB  no waiting job starts, and the rest is for cancellations and deletions
  * </pre>
@@ -35,6 +35,11 @@ public record DiskRoom(long free, long total) {
         : new DiskRoom(folder.toFile().getUsableSpace(), total);
   }
 
+  /** The same disk with so many more bytes free. */
+  public DiskRoom plus(long bytes) {
+    return new DiskRoom(free + bytes, total);
+  }
+
   /** The bytes that new jobs must leave free. */
   public long reserve() {
     return Math.min(MAX_RESERVE, total / 2);
@@ -46,14 +51,14 @@ public record DiskRoom(long free, long total) {
   }
 
   /**
-   * The bytes that the files of trees may use. They leave a margin, so that small jobs are still
-   * accepted.
+   * The bytes that the files of results and trees may use. They leave a margin, so that small jobs
+   * are still accepted.
    */
-  public long forTrees() {
+  public long aboveReserve() {
     return forNewJobs() - reserve() / 8;
   }
 
-  /** The bytes that the results of other jobs may use. */
+  /** The bytes that a result may use if no wait would bring it more room. */
   public long forResults() {
     return free - reserve() / 2;
   }

@@ -4,11 +4,13 @@ import static java.util.Objects.requireNonNullElse;
 import static java.util.Objects.requireNonNullElseGet;
 
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.function.Predicate;
 
 /**
  * The files that no job uses at the moment, but that a later job may want: blobs, and the spare
@@ -47,6 +49,7 @@ final class FileCache {
   void addSpare(Path blob, PlainFile copy) {
     Deque<PlainFile> copies = requireNonNullElseGet(spares.get(blob), ArrayDeque::new);
     copies.push(copy);
+    var _ = copy.path().toFile().setLastModified(System.currentTimeMillis());
     spares.putLast(blob, copies);
     count(copy.size());
   }
@@ -81,6 +84,19 @@ final class FileCache {
       } else {
         deleteSpare(spares.firstEntry().getKey());
       }
+    }
+  }
+
+  /**
+   * Deletes the files that were last used before this time, which their modification times tell.
+   */
+  void evictUnusedSince(Instant time) {
+    Predicate<Path> isOld = file -> file.toFile().lastModified() < time.toEpochMilli();
+    while (!spares.isEmpty() && isOld.test(spares.firstEntry().getValue().element().path())) {
+      deleteSpare(spares.firstEntry().getKey());
+    }
+    while (!blobs.isEmpty() && isOld.test(blobs.firstEntry().getKey())) {
+      delete(blobs.firstEntry().getKey());
     }
   }
 

@@ -2,6 +2,7 @@ package io.grapevine.coordination.machine;
 
 import static java.util.Objects.requireNonNullElse;
 
+import io.grapevine.coordination.machine.Reclaimer.Purpose;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.data.Blob;
@@ -15,6 +16,8 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -29,6 +32,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -69,6 +73,7 @@ public final class FileFolder implements AutoCloseable {
       CompletableFuture.delayedExecutor(2, TimeUnit.SECONDS, Thread::startVirtualThread);
 
   private static final long MAX_CACHE_BYTES = 10L << 30;
+  private static final Duration MAX_CACHE_AGE = Duration.ofDays(7);
 
   /**
    * Pins take memory. Above this number, only scopes with {@link #FEW_PINS} get more. Uploads stop
@@ -84,11 +89,16 @@ public final class FileFolder implements AutoCloseable {
   private final boolean isStore;
   private final Supplier<DiskRoom> disk;
   private final DiskGauge gauge;
+  private final Orphans orphans;
+  private volatile Reclaimer reclaimer = Reclaimer.NONE;
   private final List<Predicate<JobId>> peers = new CopyOnWriteArrayList<>();
   private final AtomicBoolean isSweepScheduled = new AtomicBoolean();
 
   /** The bytes that each client's requests have written, as long as those last. */
   private final Map<String, Long> arriving = new ConcurrentHashMap<>();
+
+  /** The bytes of the results that were given room, and have yet to arrive. */
+  private final AtomicLong promised = new AtomicLong();
 
   // These fields change only under the lock of this folder.
   private final Map<Object, Pins> pinsByOwner = new ConcurrentHashMap<>();
@@ -131,6 +141,7 @@ public final class FileFolder implements AutoCloseable {
     this.isStore = isStore;
     this.disk = disk;
     this.gauge = new DiskGauge(disk);
+    this.orphans = new Orphans(this.root);
     Disk.deleteTree(root.resolve("tmp"));
     list(this.root.resolve("cache"))
         .flatMap(area -> list(area).flatMap(FileFolder::digestOf).map(it -> new Name(area, it)))
@@ -144,7 +155,7 @@ public final class FileFolder implements AutoCloseable {
   }
 
   /** The digest in the name of a file; empty if that is no blob. */
-  private static Stream<Digest> digestOf(Path file) {
+  static Stream<Digest> digestOf(Path file) {
     return Stream.of(file.toFile().getName()).filter(BLOB_NAME.asMatchPredicate()).map(Digest::new);
   }
 
@@ -152,19 +163,35 @@ public final class FileFolder implements AutoCloseable {
     return root;
   }
 
-  /**
-   * The bytes that the files of jobs may still use, if need be by evicting the cache. They are
-   * negative on a full disk. It never waits, so the value may date from the call before.
-   */
-  public long latestRoom() {
-    return gauge.latest().forFiles() + cache.bytes();
+  /** Measures the disk. The cache counts as free, since it gives way to everything. */
+  public DiskRoom room() {
+    return disk.get().plus(cache.bytes());
+  }
+
+  /** Like {@link #room}, but never waits, so the value may date from the call before. */
+  public DiskRoom latestRoom() {
+    return gauge.latest().plus(cache.bytes());
+  }
+
+  /** Whether a handler would find no room on the disk at this moment. */
+  public boolean isFull() {
+    return disk.get().forFiles() < 0;
+  }
+
+  /** Lets the store that has its files here make room for others. */
+  public void reclaimBy(Reclaimer store) {
+    reclaimer = store;
+  }
+
+  public Reclaimer reclaimer() {
+    return reclaimer;
   }
 
   // Scopes
 
   /** Opens a scope that lasts until it is closed, and may use what this function leaves it. */
   public Scope open(ToLongFunction<DiskRoom> room) {
-    return new Scope(new Object(), root, room, null);
+    return new Scope(new Object(), root, room, Purpose.ACCEPTED_JOB, null);
   }
 
   /**
@@ -180,17 +207,37 @@ public final class FileFolder implements AutoCloseable {
         new Object(),
         root,
         it -> (it.forNewJobs() - inStore.get() - arriving.getOrDefault(client, 0L)) / 2,
+        Purpose.UPLOAD,
         client);
   }
 
   /** The scope of a job of this requester. It needs no closing. */
   public Scope of(JobId job) {
-    return of(job, null, DiskRoom::forFiles);
+    return new Scope(new JobOwner(job, root, null), root, DiskRoom::forFiles, null, null);
   }
 
-  /** The scope of what one worker has sent for a job of this requester. It needs no closing. */
-  public Scope of(JobId job, @Nullable PeerId worker, ToLongFunction<DiskRoom> room) {
-    return new Scope(new JobOwner(job, root, worker), root, room, null);
+  /** Like {@link #of(JobId)}, but it may wait for the store to make room. */
+  public Scope forUploadOf(JobId job) {
+    return new Scope(new JobOwner(job, root, null), root, DiskRoom::forFiles, Purpose.UPLOAD, null);
+  }
+
+  /**
+   * The scope of what one worker has sent for a job of this requester. It needs no closing, and
+   * leaves the disk's reserve alone.
+   *
+   * @param mayUseReserve whether it gets half of the reserve if finished jobs will never free
+   *     enough. Waiting payloads would otherwise block their own results
+   */
+  public Scope forResultOf(JobId job, PeerId worker, boolean mayUseReserve) {
+    Scope scope =
+        new Scope(
+            new JobOwner(job, root, worker),
+            root,
+            DiskRoom::aboveReserve,
+            Purpose.ACCEPTED_JOB,
+            null);
+    scope.mayUseReserve = mayUseReserve;
+    return scope;
   }
 
   /**
@@ -203,7 +250,11 @@ public final class FileFolder implements AutoCloseable {
             ? root
             : root.resolve("cache", attempt.requester().toString());
     return new Scope(
-        new JobOwner(attempt.attempt().job(), area, null), area, DiskRoom::forFiles, null);
+        new JobOwner(attempt.attempt().job(), area, null),
+        area,
+        DiskRoom::forFiles,
+        area.equals(root) ? Purpose.ACCEPTED_JOB : null,
+        null);
   }
 
   /**
@@ -247,7 +298,10 @@ public final class FileFolder implements AutoCloseable {
             }
           }
         });
-    evictDownTo(Math.min(MAX_CACHE_BYTES, (disk.get().forNewJobs() + cache.bytes()) / 4));
+    evictDownTo(Math.min(MAX_CACHE_BYTES, room().forNewJobs() / 4));
+    synchronized (this) {
+      cache.evictUnusedSince(Instant.now().minus(MAX_CACHE_AGE));
+    }
   }
 
   private synchronized Pins pinsOf(Object owner) {
@@ -279,7 +333,9 @@ public final class FileFolder implements AutoCloseable {
       }
       if (scratch.remove(name)) {
         cache.delete(name.path());
-      } else if (!name.area().equals(root)) {
+      } else if (name.area().equals(root)) {
+        orphans.suspect(name.digest());
+      } else {
         // The time of the file keeps the order of the cache for the next start.
         var _ = name.path().toFile().setLastModified(System.currentTimeMillis());
         cache.add(name.path());
@@ -300,18 +356,14 @@ public final class FileFolder implements AutoCloseable {
     }
   }
 
-  private synchronized boolean isPinned(Digest digest) {
+  /** Whether a scope has pinned this blob of the peer's own jobs. */
+  public synchronized boolean isPinned(Digest digest) {
     return pinCounts.containsKey(new Name(root, digest));
   }
 
-  /** The blobs of this peer's own jobs that have no pin. The caller closes the stream. */
-  @SuppressWarnings("StreamResourceLeak")
-  public Stream<Digest> unpinned() {
-    try {
-      return Files.list(root).flatMap(FileFolder::digestOf).filter(it -> !isPinned(it));
-    } catch (IOException _) {
-      return Stream.empty(); // The folder is created for its first blob.
-    }
+  /** The blobs of this peer's own jobs that may have become unused. */
+  public Orphans orphans() {
+    return orphans;
   }
 
   /** A cleaner of temporary files may have removed a folder, so each use looks for it. */
@@ -326,22 +378,38 @@ public final class FileFolder implements AutoCloseable {
   @Override
   public void close() {
     peers.clear();
+    orphans.close();
   }
 
   /** Writes, finds and pins blobs for one request or job. It costs nothing until it has a file. */
   public final class Scope implements Blob.Source, AutoCloseable {
     private final Object owner;
     private final Path area;
-    private final ToLongFunction<DiskRoom> room;
+    private volatile ToLongFunction<DiskRoom> room;
+    private volatile boolean mayUseReserve;
+    private volatile boolean hasRunOut;
+
+    /** Its part of {@link #promised}. */
+    private final AtomicLong expected = new AtomicLong();
+
+    /** Absent if no stored file gives way to this scope. */
+    private final @Nullable Purpose purpose;
+
     private final @Nullable String client;
 
     /** Its part of {@link #arriving}. Only the thread of the request uses this. */
     private long arrived;
 
-    private Scope(Object owner, Path area, ToLongFunction<DiskRoom> room, @Nullable String client) {
+    private Scope(
+        Object owner,
+        Path area,
+        ToLongFunction<DiskRoom> room,
+        @Nullable Purpose purpose,
+        @Nullable String client) {
       this.owner = owner;
       this.area = area;
       this.room = room;
+      this.purpose = purpose;
       this.client = client;
     }
 
@@ -480,20 +548,76 @@ public final class FileFolder implements AutoCloseable {
       return Files.createTempDirectory(existing(root.resolve("tmp")), "grapevine-job-");
     }
 
-    /** Checks that so many more bytes fit, and evicts cached blobs if that helps. */
+    /**
+     * Checks that so many more bytes fit. If that helps, it evicts cached files, and then stored
+     * ones.
+     */
     public void requireRoom(long bytes) throws DiskFullException {
-      long free = room.applyAsLong(disk.get());
-      if (bytes > free + cache.bytes()) {
+      long shortage = shortage(bytes);
+      if (shortage > cache.bytes() && purpose != null) {
+        reclaimer.reclaim(disk.get().free() + shortage, purpose);
+        shortage = shortage(bytes);
+      }
+      long lacking = shortage - cache.bytes();
+      if (lacking <= 0) {
+        if (shortage > 0) {
+          evictDownTo(-lacking);
+        }
+      } else if (mayUseReserve
+          && lacking
+              > reclaimer.evictableBytes(Purpose.ACCEPTED_JOB)
+                  + reclaimer.expiringBytes()
+                  + promised.get()
+                  - expected.get()) {
+        mayUseReserve = false;
+        room = DiskRoom::forResults;
+        requireRoom(bytes);
+      } else {
+        hasRunOut = true;
         throw new DiskFullException(bytes, null);
       }
-      if (bytes > free) {
-        evictDownTo(cache.bytes() - (bytes - free));
+    }
+
+    /**
+     * How much more the disk must have free for these bytes. A client gets only half of what is
+     * freed.
+     */
+    private long shortage(long bytes) {
+      return (Math.min(bytes, DiskRoom.UNKNOWN.free()) - room.applyAsLong(disk.get()))
+          * (client == null ? 1 : 2);
+    }
+
+    /**
+     * Like {@link #requireRoom}, before a transfer. Results also leave the room that others are
+     * about to fill, or all would begin and none would fit. The caller ends with {@link
+     * #expectNoMore}.
+     */
+    public void expect(long bytes) throws DiskFullException {
+      if (purpose == null) {
+        requireRoom(bytes);
+      } else {
+        expected.addAndGet(bytes);
+        requireRoom(promised.addAndGet(bytes));
       }
+    }
+
+    public void expectNoMore() {
+      expectLess(Long.MAX_VALUE);
+    }
+
+    private void expectLess(long bytes) {
+      promised.addAndGet(-Math.min(bytes, expected.getAndUpdate(it -> Math.max(0, it - bytes))));
+    }
+
+    /** Whether this scope was ever refused room. */
+    public boolean hasRunOut() {
+      return hasRunOut;
     }
 
     /** Accounts for a piece that is about to be written. That also keeps the scope from ending. */
     void take(long bytes) throws DiskFullException {
       requireRoom(bytes);
+      expectLess(bytes);
       var _ = pinsOf(owner);
       countArriving(Math.max(MIN_FILE_BYTES, bytes));
     }

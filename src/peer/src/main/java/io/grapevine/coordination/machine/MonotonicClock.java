@@ -10,19 +10,22 @@ import java.util.function.LongSupplier;
  * running at most a thousandth faster or slower, so that a step of the wall clock neither expires
  * every job at once nor stops time.
  *
- * <p>It stands still while the machine sleeps, as {@link System#nanoTime} does on Linux and macOS.
- * {@link #catchUp} makes up for that.
+ * <p>Leases and running timeouts use this time. It stands still while the machine sleeps, as {@link
+ * System#nanoTime} does on Linux and macOS. Whatever is stored or shown uses {@link #wallTime}
+ * instead, which adds the {@link #offset} that sleeps and steps of the wall clock have left.
  */
 public final class MonotonicClock implements InstantSource {
   /** The slew rate: the clock is corrected by at most one nanosecond in this many. */
   private static final long SLEW = 1_000;
 
-  private static final long MAX_SECONDS = 86_400;
+  /** A larger difference from the wall clock is a step, and is not slewed. */
+  private static final Duration MAX_DRIFT = Duration.ofSeconds(1);
 
   private final InstantSource wall;
   private final LongSupplier nanoTime;
   private long lastNanos;
   private Instant last;
+  private Duration offset = Duration.ZERO;
 
   /** Starts at the system's time. */
   public MonotonicClock() {
@@ -53,28 +56,27 @@ public final class MonotonicClock implements InstantSource {
     long elapsed = Math.max(0, nanos - lastNanos);
     Instant unslewed = last.plusNanos(elapsed);
     long most = elapsed / SLEW;
-    last = unslewed.plusNanos(Math.clamp(ahead(unslewed), -most, most));
+    Duration gap = Duration.between(unslewed.plus(offset), wall.instant());
+    if (gap.abs().compareTo(MAX_DRIFT) > 0) {
+      offset = offset.plus(gap);
+      last = unslewed;
+    } else {
+      last = unslewed.plusNanos(Math.clamp(gap.toNanos(), -most, most));
+    }
     lastNanos += elapsed;
     return last;
   }
 
   /**
-   * Jumps forward to the wall clock, if that is ahead. Call it only while no deadline is pending,
-   * because the jump could make all deadlines expire at once.
+   * What turns an instant of this clock into one of the wall clock. It is zero until that makes a
+   * step.
    */
-  public synchronized void catchUp() {
-    Instant now = instant();
-    Instant onTheWall = wall.instant();
-    last = onTheWall.isAfter(now) ? onTheWall : now;
+  public synchronized Duration offset() {
+    return offset;
   }
 
-  /**
-   * Returns how far the wall clock is ahead, in nanoseconds. The result is clamped to about a day,
-   * so that a huge step cannot overflow a long.
-   */
-  private long ahead(Instant than) {
-    Duration gap = Duration.between(than, wall.instant());
-    long seconds = Math.clamp(gap.getSeconds(), -MAX_SECONDS, MAX_SECONDS);
-    return seconds * 1_000_000_000 + gap.getNano();
+  /** The time of the wall clock, to within a second. It goes back only at a step of that clock. */
+  public synchronized Instant wallTime() {
+    return instant().plus(offset);
   }
 }

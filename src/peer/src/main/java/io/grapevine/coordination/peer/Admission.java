@@ -61,7 +61,9 @@ public final class Admission {
             store.files(),
             store::room,
             components.clock());
-    this.ids = new JobIds(components.network().self(), components.clock(), components.random());
+    this.ids =
+        new JobIds(components.network().self(), components.clock()::wallTime, components.random());
+    store.highestId().ifPresent(ids::continueAfter);
   }
 
   /** Admits a job that this peer writes itself. */
@@ -129,6 +131,11 @@ public final class Admission {
       store.files().upload(client, file);
     }
     return refusal;
+  }
+
+  /** See {@link CoordinationService#refusalOfSize}. */
+  Optional<Submission> refusalOfSize(long bytes) {
+    return quotas.refusalOfSize(bytes);
   }
 
   /** A store that is seconds behind gets no new jobs, so that the accepted ones can finish. */
@@ -218,7 +225,7 @@ public final class Admission {
   /** The first entry of a job's history, as of now. */
   public JobEvent.Submitted entry(JobSpec job) {
     return new JobEvent.Submitted(
-        job.id(), components.clock().instant(), job, components.network().self());
+        job.id(), components.clock().wallTime(), job, components.network().self());
   }
 
   /** The rules for children, which belong to work that was admitted already. */

@@ -27,6 +27,12 @@ final class JobIds {
     this.random = random;
   }
 
+  /** Makes all further ids higher than a stored one, even if the clock was set back since. */
+  synchronized void continueAfter(JobId stored) {
+    millis = stored.epochMillis();
+    counter = COUNTER_LIMIT - 1;
+  }
+
   synchronized JobId next() {
     long now = clock.millis();
     if (now > millis || counter == COUNTER_LIMIT - 1) {

@@ -75,7 +75,7 @@ record NetworkReceiver(
 
   @Override
   public void outcomesHeard(OutcomeEnvelope envelope) {
-    components.ledger().append(envelope, components.clock().instant());
+    components.ledger().append(envelope, components.clock().wallTime());
   }
 
   /** Notifies the listeners of new outcomes. */

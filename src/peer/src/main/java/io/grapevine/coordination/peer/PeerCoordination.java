@@ -104,14 +104,15 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   private PeerCoordination(PeerComponents components) {
     this.components = components;
     this.clock = components.clock();
-    this.activity = new RecentActivity(clock, this::queueDepth);
+    this.activity = new RecentActivity(clock::wallTime, this::queueDepth);
     this.listeners =
         new Listeners(Stream.concat(components.listeners().stream(), Stream.of(activity)).toList());
     CoordinationConfig bounds = components.bounds();
     PeerId self = components.network().self();
-    this.recentWork = new RecentWork(self, WORK_HALF_LIFE, WorkTotals.MAX_PEERS, clock);
+    this.recentWork = new RecentWork(self, WORK_HALF_LIFE, WorkTotals.MAX_PEERS, clock::wallTime);
     this.directory =
-        new PeerDirectory(components.names(), self, DIRECTORY_SIZE, DIRECTORY_TIME_TO_LIVE);
+        new PeerDirectory(
+            components.names(), self, DIRECTORY_SIZE, DIRECTORY_TIME_TO_LIVE, clock::offset);
     this.ownTypes = components.worker().concurrency().keySet();
     this.loop =
         new EventLoop(
@@ -180,10 +181,6 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   private void afterEach() {
     scheduler.endIteration();
-    if (scheduler.load().unfinished() == 0 && worker.isIdle()) {
-      // The clock stands still during a suspend. Without this, new jobs would get stale timestamps.
-      clock.catchUp();
-    }
     shutdown.checkIdle();
   }
 
@@ -206,6 +203,16 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   @Override
   public Optional<Submission> upload(String client, Blob file) {
     return admission.upload(client, file);
+  }
+
+  @Override
+  public Optional<Submission> refusalOfSize(long bytes) {
+    return admission.refusalOfSize(bytes);
+  }
+
+  @Override
+  public void release(JobId job) {
+    components.store().release(job);
   }
 
   /** Admits the jobs that this peer does not store itself. Report those with {@link #stored}. */
@@ -389,7 +396,9 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   @Override
   public List<KnownPeer> workers() {
-    return directory.all(clock.instant());
+    return directory.all(clock.instant()).stream()
+        .map(it -> new KnownPeer(it.announcement(), it.lastSeen().plus(clock.offset()), it.self()))
+        .toList();
   }
 
   @Override

@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 
 /**
  * The peers that have announced themselves recently, without those that have disconnected since.
@@ -33,6 +34,7 @@ final class PeerDirectory {
   private final PeerId self;
   private final int maxSize;
   private final Duration timeToLive;
+  private final Supplier<Duration> wallOffset;
 
   /** The known peers, with the least recently announced one first. */
   private final LinkedHashMap<PeerId, KnownPeer> peers = new LinkedHashMap<>();
@@ -55,18 +57,26 @@ final class PeerDirectory {
    *     this peer never
    * @param timeToLive how long a silent peer is remembered. It is scaled up for a peer that
    *     announces less often than the minimum interval
+   * @param wallOffset turns the monotonic times of this class into those that are stored with the
+   *     names
    */
-  PeerDirectory(PeerNames names, PeerId self, int maxSize, Duration timeToLive) {
+  PeerDirectory(
+      PeerNames names,
+      PeerId self,
+      int maxSize,
+      Duration timeToLive,
+      Supplier<Duration> wallOffset) {
     this.names = names;
     this.self = self;
     this.maxSize = maxSize;
     this.timeToLive = timeToLive;
+    this.wallOffset = wallOffset;
   }
 
   /** Adds or updates a peer; true if it was not listed. */
   synchronized boolean heard(Announcement announcement, Instant now) {
     PeerId peer = announcement.peer();
-    names.heard(peer, announcement.name(), now);
+    names.heard(peer, announcement.name(), now.plus(wallOffset.get()));
     forgetSilent(now);
     boolean isNew = !isListed(peer, now);
     if (isNew) {

@@ -74,6 +74,10 @@ final class Quotas {
             ? 0
             : files.newBytes(
                 request.client(), requests.stream().flatMap(it -> it.payload().blobs()));
+    Optional<Submission> oversize = refusalOfSize(added.bytes() + fileBytes);
+    if (oversize.isPresent()) {
+      return oversize;
+    }
     if (request.idempotencyKey() != null
         && queue.keys(request.client()) + requests.size() > MAX_KEYS) {
       return Optional.of(
@@ -92,7 +96,23 @@ final class Quotas {
   /** Why a client may not upload a file; empty if it may. The file then counts in its quota. */
   Optional<Submission> refusal(String client, Blob upload) {
     long bytes = files.newBytes(client, Stream.of(upload));
-    return charge(client, bytes, lackOfRoom(client, Size.ZERO, bytes));
+    return charge(
+        client, bytes, refusalOfSize(bytes).or(() -> lackOfRoom(client, Size.ZERO, bytes)));
+  }
+
+  /** Why even an empty queue would refuse so many bytes; empty if it would not. */
+  Optional<Submission> refusalOfSize(long bytes) {
+    long limit = Math.min(limits.client().bytes(), limits.store().bytes());
+    String name =
+        limit == limits.client().bytes()
+            ? "grapevine.jobs.max-client-waiting-size"
+            : "grapevine.jobs.max-waiting-size, which is at most 256MB with the store memory";
+    return bytes <= limit
+        ? Optional.empty()
+        : Optional.of(
+            new Submission.TooLarge(
+                "This request has %s bytes, and this peer accepts at most %s. Send less, or raise %s."
+                    .formatted(bytes, limit, name)));
   }
 
   private Optional<Submission> charge(String client, long fileBytes, Optional<Submission> refusal) {
@@ -110,7 +130,8 @@ final class Quotas {
     if (room <= 0) {
       return Optional.of(new Submission.StorageUnavailable(StoreFault.FULL, FULL_RETRY_AFTER));
     }
-    if (used.bytes() + used.jobs() * ROW_BYTES + (fileBytes > 0 ? usedByFiles : 0) > room) {
+    if (used.bytes() + used.jobs() * ROW_BYTES + (fileBytes > 0 ? usedByFiles : 0)
+        > room + files.disposableBytes()) {
       return Optional.of(
           new Submission.OverQuota(
               "The unfinished jobs of this client would fill more of this peer's disk than they"
@@ -122,7 +143,7 @@ final class Quotas {
           new Submission.OverQuota(
               ("This request would exceed its client's quota of %s unfinished jobs or %s bytes of"
                    + " payloads. The files of results and of dead jobs count for an hour too. Wait"
-                   + " for jobs to end, cancel or delete some, or send less.")
+                   + " for jobs to end, cancel, release or delete some, or send less.")
                   .formatted(limits.client().jobs(), limits.client().bytes()),
               FULL_RETRY_AFTER));
     }

@@ -12,6 +12,7 @@ import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.loop.DeadlineListener;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
+import io.grapevine.coordination.machine.MonotonicClock;
 import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.coordination.monitoring.CoordinationListener.Dropped;
 import io.grapevine.coordination.store.HistoryWriter;
@@ -33,7 +34,6 @@ import io.grapevine.scheduler.SchedulerLoad;
 import io.grapevine.scheduler.queue.JobQueueLimits;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -99,7 +99,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
   private final JobWatches watches;
 
   private final Listeners listeners;
-  private final InstantSource clock;
+  private final MonotonicClock clock;
   private final EventLoop loop;
   private final StallDetector stalls;
 
@@ -376,10 +376,15 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
       SchedulerEvent current;
       while ((current = next.poll()) != null) {
         isDispatchDue = !(current instanceof SchedulerEvent.DeadlineReached);
+        Instant now = clock.instant();
+        Duration offset = clock.offset();
+        SchedulerEvent shifted = new ClockShift(offset.negated()).apply(current);
         carryOut(
-            isDispatchDue
-                ? scheduler.handleAmongOthers(current, clock.instant())
-                : scheduler.handle(current, clock.instant()));
+            new ClockShift(offset)
+                .apply(
+                    isDispatchDue
+                        ? scheduler.handleAmongOthers(shifted, now)
+                        : scheduler.handle(shifted, now)));
       }
     } finally {
       running = false;

@@ -7,6 +7,7 @@ import io.grapevine.coordination.loop.DeadlineListener;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
 import io.grapevine.coordination.machine.LoadProbe;
+import io.grapevine.coordination.machine.MonotonicClock;
 import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.coordination.monitoring.CoordinationListener.Dropped;
 import io.grapevine.job.Content;
@@ -33,7 +34,6 @@ import io.grapevine.worker.WorkerEffect;
 import io.grapevine.worker.WorkerEvent;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -69,7 +69,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   private final JobRunner runner;
   private final ResultStore results;
   private final LoadProbe probe;
-  private final InstantSource clock;
+  private final MonotonicClock clock;
   private final Listeners listeners;
   private final EventLoop loop;
   private final RandomGenerator random;
@@ -146,7 +146,9 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
               if (!found.isEmpty()) {
                 LOG.info(
                     "peer {} keeps {} results that are not acknowledged yet", self, found.size());
-                postToAttempts(new WorkerEvent.ResultsFound(found));
+                postToAttempts(
+                    new WorkerEvent.ResultsFound(
+                        found.stream().map(it -> it.shifted(clock.offset().negated())).toList()));
               }
             });
   }
@@ -287,7 +289,9 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
       case WorkerEffect.StoreResult(StoredResult about, Content result) -> {
         Assignment assignment = about.assignment();
         var _ =
-            results.store(about, result).whenComplete((stored, fault) -> stored(assignment, fault));
+            results
+                .store(about.shifted(clock.offset()), result)
+                .whenComplete((stored, fault) -> stored(assignment, fault));
       }
       case WorkerEffect.LoadResult(Assignment assignment) -> {
         var _ =

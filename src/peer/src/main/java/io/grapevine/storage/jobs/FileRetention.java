@@ -1,209 +1,296 @@
 package io.grapevine.storage.jobs;
 
+import static java.util.Objects.requireNonNull;
+
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.coordination.machine.DiskRoom;
-import io.grapevine.job.JobId;
-import io.grapevine.job.data.Digest;
+import io.grapevine.coordination.machine.Reclaimer;
+import io.grapevine.coordination.monitoring.FileUsage;
+import io.grapevine.storage.jobs.FileReview.Eviction;
+import io.grapevine.storage.sql.BlobStore;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
-import io.grapevine.storage.sql.Write;
+import io.grapevine.storage.sql.GroupWriter;
+import io.grapevine.storage.sql.StoreLock;
 import io.grapevine.storage.sql.WriteBatch;
-import java.sql.ResultSet;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.Collections;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.Iterator;
+import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
-import java.util.stream.Collectors;
-import java.util.stream.Gatherers;
-import org.springframework.jdbc.core.RowMapper;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
- * Releases the files that jobs no longer need or that exceed the limit, counts the others for the
- * quota, and deletes the blobs that nothing uses. It never deletes a job. Each pass decides from
- * the rows alone, so it may be interrupted, and all requesters on a store may run it.
+ * Keeps the stored files within their limits, makes room on the disk, and counts files for the
+ * quota. It never deletes a job. Its transactions are {@link FileReview}s, so a pass may be
+ * interrupted, and all requesters on a store may run one.
  *
- * <p>For example, a video is split into parts, which are converted and merged. Each part is
- * released when its child has succeeded, and the converted parts when the tree has. The merged
- * video is then <em>held</em> for an hour, in which it counts in its client's quota. The original
- * counts against {@code max-kept-size} at once, and is the first to go.
+ * <p>For example, a video is split into parts, which are converted and merged. Each part is deleted
+ * when its child has succeeded, and the converted parts when the tree has. The original then counts
+ * against {@code max-kept-size}. The merged video must stay for an hour, in which it counts in its
+ * client's quota. After that it stays until {@code max-results-size} is reached, or another job
+ * needs the room.
  */
-final class FileRetention implements AutoCloseable {
-  /**
-   * How long an upload without a job, the result of a tree, and each file of a dead job are held.
-   */
-  private static final Duration MIN_KEPT = Duration.ofHours(1);
+final class FileRetention implements Reclaimer, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(FileRetention.class);
 
-  private static final Duration MIN_INTERVAL = Duration.ofSeconds(5);
+  private static final Duration INTERVAL = Duration.ofSeconds(5);
 
-  /** The rest is left to the next pass, because only a new count frees the quotas. */
-  private static final Duration MAX_DELETION_TIME = Duration.ofSeconds(30);
+  /** The longest time for each part of a pass, so that none starves the others. */
+  private static final Duration MAX_PART_TIME = Duration.ofSeconds(5);
 
-  private static final int ROWS_PER_QUERY = 10_000;
-  private static final int ROWS_PER_WRITE = 250;
+  private static final Duration MAX_WAIT = Duration.ofSeconds(2);
 
   private final Database database;
   private final SqlJobFiles files;
-  private final long maxKeptBytes;
+  private final JobStoreConfig config;
   private final InstantSource clock;
-  private final PeriodicTask task = new PeriodicTask("store-files", MIN_INTERVAL, this::apply);
+  private final PeriodicTask task =
+      new PeriodicTask("store-files", INTERVAL, () -> StoreFailures.read(this::apply));
 
-  private volatile long storedBytes;
+  private final Set<Demand> demands = ConcurrentHashMap.newKeySet();
+  private final AtomicReference<CompletableFuture<Boolean>> nextPass =
+      new AtomicReference<>(new CompletableFuture<>());
+  private final Map<FileState, Long> evicted = new ConcurrentHashMap<>();
+  private volatile FileAccounts accounts = FileAccounts.EMPTY;
+  private volatile long resultsLimit = Long.MAX_VALUE;
 
-  /** The bytes of one client's files in one state. */
-  private record Account(String client, boolean isHeld, boolean isDead, long bytes) {}
+  /** Whether a part of this pass has run out of time. Guarded by this. */
+  private boolean isBehind;
 
-  private record Candidate(Digest digest, long size) {}
+  private record Demand(long wantedFree, Purpose purpose) {}
 
   FileRetention(Database database, SqlJobFiles files, JobStoreConfig config, InstantSource clock) {
     this.database = database;
     this.files = files;
-    this.maxKeptBytes = config.maxKeptBytes();
+    this.config = config;
     this.clock = clock;
   }
 
   void start() {
+    if (isInFolder()) {
+      database.folder().reclaimBy(this);
+    }
     task.start();
+  }
+
+  private boolean isInFolder() {
+    return database.blobs().place() == BlobStore.Place.FOLDER;
   }
 
   /** Makes one pass, and returns the pause before the next. */
   synchronized Duration apply() {
-    files.countBegins();
-    boolean hasFiles = !files.query("any_use", JobTables::id).isEmpty();
-    if (hasFiles) {
-      releaseSpent();
+    CompletableFuture<Boolean> pass = requireNonNull(nextPass.getAndSet(new CompletableFuture<>()));
+    try {
+      isBehind = false;
+      review();
+      deleteUnused();
+      resultsLimit = resultsLimit();
+      evict(
+          Set.of(FileState.SPENT_PAYLOAD),
+          config.maxKeptBytes(),
+          config.maxKeptBytes(),
+          "they exceed grapevine.storage.max-kept-size");
+      evict(
+          FileState.RESULTS,
+          resultsLimit,
+          resultsLimit,
+          "they exceed the %s bytes of grapevine.storage.max-results-size".formatted(resultsLimit));
+      if (isInFolder()) {
+        makeRoom();
+      }
+      return isBehind ? Duration.ZERO : INTERVAL;
+    } finally {
+      pass.complete(true);
     }
-    long begin = System.nanoTime();
-    List<Account> accounts =
-        hasFiles ? files.scan("accounts", FileRetention::account, youngSince()) : List.of();
-    long took = System.nanoTime() - begin;
-    storedBytes = accounts.stream().mapToLong(Account::bytes).sum();
-    files.counted(bytesByClient(accounts, Account::isHeld));
-    applyLimit(bytesByClient(accounts, it -> !it.isHeld() && !it.isDead()), false);
-    applyLimit(bytesByClient(accounts, it -> !it.isHeld() && it.isDead()), true);
-    long end = System.nanoTime() + MAX_DELETION_TIME.toNanos();
-    StoreFailures.run(
-        () -> database.blobs().deleteUnused(() -> !task.isClosed() && System.nanoTime() - end < 0));
-    return PeriodicTask.pauseAfter(took, MIN_INTERVAL);
   }
 
-  long storedBytes() {
-    return storedBytes;
+  /** Begins a pass, and waits a moment for its end. */
+  void applySoon() {
+    CompletableFuture<Boolean> pass = requireNonNull(nextPass.get()).copy();
+    task.wake();
+    if (!task.isClosed()) {
+      pass.completeOnTimeout(false, MAX_WAIT.toMillis(), TimeUnit.MILLISECONDS).join();
+    }
   }
 
-  private long youngSince() {
-    return Columns.nanos(clock.instant().minus(MIN_KEPT));
+  private void review() {
+    files.countBegins();
+    boolean hasMore =
+        files
+            .query("is_review_due", (row, _) -> row.getBoolean(1), Columns.nanos(clock.instant()))
+            .getFirst();
+    boolean isComplete = !hasMore;
+    for (BooleanSupplier hasTime = timeLimit(); hasMore && hasTime.getAsBoolean(); ) {
+      Optional<Boolean> step = inTurn(batch -> reviewIn(batch).reviewChanges());
+      hasMore = step.orElse(false);
+      isComplete = !step.orElse(true);
+    }
+    readAccounts();
+    // Otherwise the accounts lack some new files, whose charges must not be forgotten.
+    if (isComplete) {
+      files.counted(accounts.byClient(FileState.IN_QUOTA));
+    }
   }
 
-  private static Account account(ResultSet row, int number) throws SQLException {
-    return new Account(
-        row.getString("client"),
-        row.getInt("is_held") == 1,
-        row.getInt("is_dead") == 1,
-        row.getLong("bytes"));
+  private void readAccounts() {
+    accounts = new FileAccounts(files.query("accounts", FileAccounts.Account::of));
   }
 
-  private static Map<String, Long> bytesByClient(
-      List<Account> accounts, Predicate<Account> wanted) {
-    return accounts.stream()
-        .filter(wanted)
-        .collect(Collectors.toMap(Account::client, Account::bytes, Long::sum, HashMap::new));
+  private void deleteUnused() {
+    StoreFailures.run(() -> database.blobs().deleteUnused(timeLimit()));
   }
 
-  private Write release(ResultSet use, int number) throws SQLException {
-    Object[] key = {use.getBytes("job"), use.getBytes("digest"), use.getString("role")};
-    return batch -> batch.add(files.sql("release"), key);
+  private long resultsLimit() {
+    if (config.maxResultsBytes() != null) {
+      return config.maxResultsBytes();
+    }
+    return switch (database.blobs().place()) {
+      case FOLDER -> (room().free() + accounts.bytes(FileState.RESULTS) + freshBytes()) / 2;
+      case DATABASE -> 20L << 30;
+      case BUCKET -> 1L << 40;
+    };
   }
 
-  private void releaseSpent() {
-    List<Write> releases;
-    do {
-      releases = files.scan("spent_uses", this::release, youngSince(), ROWS_PER_QUERY);
-      releases.stream()
-          .gather(Gatherers.windowFixed(ROWS_PER_WRITE))
-          .forEach(some -> StoreFailures.join(database.writer().submit(Write.all(some))));
-    } while (releases.size() == ROWS_PER_QUERY && !task.isClosed());
+  private long freshBytes() {
+    return accounts.bytes(Set.of(FileState.FRESH));
   }
 
   /**
-   * Below the limit, successes still lose their payloads while SQLite's disk is near its reserve.
+   * A pin or a backup delays a deletion. Such files count as gone, or others would go in their
+   * place.
    */
-  private void applyLimit(Map<String, Long> bytesByClient, boolean isDead) {
-    long surplus = bytesByClient.values().stream().mapToLong(Long::longValue).sum() - maxKeptBytes;
-    if (surplus > 0) {
-      evict(bytesByClient, surplus, isDead, true);
-    } else if (!isDead && !bytesByClient.isEmpty()) {
-      DiskRoom disk = database.room();
-      evict(bytesByClient, disk.reserve() - disk.forNewJobs(), false, false);
-    }
+  private DiskRoom room() {
+    return database.folder().room().plus(database.blobs().unusedBytes());
   }
 
-  /** Releases files of so many bytes, each from the client that then has the most. */
-  private void evict(
-      Map<String, Long> bytesByClient, long bytes, boolean isDead, boolean takesAny) {
-    Map<String, Iterator<Candidate>> candidates = new HashMap<>();
-    RowMapper<Candidate> mapper =
-        (row, _) -> new Candidate(Columns.digest(row, "digest"), row.getLong("size"));
-    for (long left = bytes; left > 0 && !bytesByClient.isEmpty() && !task.isClosed(); ) {
-      String client =
-          Collections.max(bytesByClient.entrySet(), Map.Entry.comparingByValue()).getKey();
-      Iterator<Candidate> own =
-          candidates.compute(
-              client,
-              (_, earlier) ->
-                  earlier != null && earlier.hasNext()
-                      ? earlier
-                      : files
-                          .scan(
-                              "next_to_evict",
-                              mapper,
-                              youngSince(),
-                              client,
-                              isDead ? 1 : 0,
-                              takesAny ? 1 : 0,
-                              maxKeptBytes,
-                              ROWS_PER_QUERY)
-                          .iterator());
-      if (own.hasNext()) {
-        Candidate file = own.next();
-        for (boolean hasMore = true; hasMore; ) {
-          hasMore =
-              StoreFailures.join(
-                  database.writer().call(batch -> evict(batch, client, file.digest())));
-        }
-        bytesByClient.merge(client, -file.size(), Long::sum);
-        left -= file.size();
-      } else {
-        bytesByClient.remove(client);
+  private void makeRoom() {
+    DiskRoom disk = room();
+    free(FileState.DISPOSABLE, disk.reserve() - disk.forNewJobs());
+    if (room().forNewJobs() <= 0) {
+      // Within its reserve, the disk has no room for the rows of children and results either.
+      demands.add(new Demand(disk.free() - disk.aboveReserve(), Purpose.ACCEPTED_JOB));
+    }
+    for (Demand demand :
+        demands.stream()
+            .sorted(Comparator.comparing(Demand::purpose).thenComparingLong(Demand::wantedFree))
+            .toList()) {
+      demands.remove(demand);
+      long shortage = demand.wantedFree() - room().free();
+      if (shortage <= evictableBytes(demand.purpose())) {
+        free(statesFor(demand.purpose()), shortage);
       }
     }
   }
 
-  /** Releases some uses of a file that are still not held, and returns whether it may have more. */
-  private boolean evict(WriteBatch batch, String client, Digest digest) throws SQLException {
-    Set<JobId> roots = new HashSet<>();
-    RowMapper<Write> mapper =
-        (row, number) -> {
-          roots.add(Columns.job(row, "root"));
-          return release(row, number);
-        };
-    List<Write> releases =
-        batch.query(
-            files.sql("evictable_uses"),
-            mapper,
-            youngSince(),
-            digest.toBytes(),
-            client,
-            ROWS_PER_WRITE);
-    batch.execute(files.sql("forbid_reuse"), database.dialect().anyOf(roots));
-    Write.all(releases).addTo(batch);
-    return releases.size() == ROWS_PER_WRITE;
+  private void free(Set<FileState> states, long bytes) {
+    evict(
+        states,
+        Math.max(0, accounts.bytes(states) - bytes),
+        Long.MAX_VALUE,
+        "the disk is short of room");
+  }
+
+  /** Evicts files in these states until they have no more bytes than the target. */
+  private void evict(Set<FileState> states, long target, long maxFileSize, String reason) {
+    if (accounts.bytes(states) <= target) {
+      return;
+    }
+    boolean hasTurn = true;
+    for (BooleanSupplier hasTime = timeLimit();
+        hasTurn && accounts.bytes(states) > target && hasTime.getAsBoolean(); ) {
+      Optional<List<Eviction>> portion =
+          inTurn(batch -> reviewIn(batch).evict(states, target, maxFileSize));
+      portion.filter(it -> !it.isEmpty()).ifPresent(it -> report(it, reason));
+      hasTurn = portion.isPresent();
+      readAccounts();
+    }
+    deleteUnused();
+  }
+
+  private void report(List<Eviction> portion, String reason) {
+    portion.forEach(it -> evicted.merge(it.state(), 1L, Long::sum));
+    boolean isLoss = portion.stream().anyMatch(it -> !FileState.DISPOSABLE.contains(it.state()));
+    LOG.atLevel(isLoss ? Level.WARN : Level.INFO)
+        .log(
+            "{} files of {} with {} bytes were deleted, because {}. They belonged to the jobs {}.",
+            portion.size(),
+            isLoss ? "results or dead jobs" : "used payloads or released jobs",
+            portion.stream().mapToLong(Eviction::size).sum(),
+            reason,
+            portion.stream().flatMap(it -> it.jobs().stream()).distinct().toList());
+  }
+
+  /** Runs a transaction, or returns empty if another requester is working on the files. */
+  private <T> Optional<T> inTurn(GroupWriter.Call<T> work) {
+    GroupWriter.Call<Optional<T>> call =
+        batch ->
+            StoreLock.BLOBS.tryAcquire(batch, database.dialect())
+                ? Optional.of(work.runIn(batch))
+                : Optional.empty();
+    return StoreFailures.join(database.writer().call(call));
+  }
+
+  private FileReview reviewIn(WriteBatch batch) {
+    return new FileReview(batch, database, files, clock.instant());
+  }
+
+  /** Tells a part of the pass that begins now whether it may continue. */
+  private BooleanSupplier timeLimit() {
+    long end = System.nanoTime() + MAX_PART_TIME.toNanos();
+    return () -> {
+      boolean isLate = System.nanoTime() - end > 0;
+      isBehind |= isLate;
+      return !isLate && !task.isClosed();
+    };
+  }
+
+  @Override
+  public void reclaim(long wantedFree, Purpose purpose) {
+    demands.add(new Demand(wantedFree, purpose));
+    applySoon();
+  }
+
+  @Override
+  public long evictableBytes(Purpose purpose) {
+    return accounts.bytes(statesFor(purpose));
+  }
+
+  private static Set<FileState> statesFor(Purpose purpose) {
+    return purpose == Purpose.UPLOAD ? FileState.DISPOSABLE : FileState.EVICTABLE;
+  }
+
+  @Override
+  public long expiringBytes() {
+    return freshBytes() + database.blobs().unusedBytes();
+  }
+
+  /** The figures of the latest pass. Never waits. */
+  FileUsage usage() {
+    long results =
+        accounts.bytes(Set.of(FileState.RESULT, FileState.DEAD_PAYLOAD, FileState.FRESH));
+    // The disk may be full before the limit is reached.
+    DiskRoom disk = isInFolder() ? database.folder().latestRoom() : DiskRoom.UNKNOWN;
+    long fitting = results + Math.max(0, disk.aboveReserve() + evictableBytes(Purpose.UPLOAD));
+    return new FileUsage(
+        accounts.bytes(EnumSet.allOf(FileState.class)),
+        results,
+        Math.min(resultsLimit, fitting),
+        evicted.getOrDefault(FileState.RESULT, 0L)
+            + evicted.getOrDefault(FileState.DEAD_PAYLOAD, 0L),
+        evicted.getOrDefault(FileState.RELEASED, 0L)
+            + evicted.getOrDefault(FileState.SPENT_PAYLOAD, 0L),
+        database.blobs().blockingBackup());
   }
 
   @Override

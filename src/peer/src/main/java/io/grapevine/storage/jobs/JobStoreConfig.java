@@ -1,6 +1,9 @@
 package io.grapevine.storage.jobs;
 
+import static java.util.Objects.requireNonNullElse;
+
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits of a store.
@@ -9,6 +12,8 @@ import java.time.Duration;
  * @param deadKeptFor how long the other finished jobs are kept
  * @param maxKept most jobs that are kept of each of these two groups
  * @param maxKeptBytes most bytes of payloads and results in each group
+ * @param maxResultsBytes the most bytes in the files of results and of dead jobs; absent for the
+ *     default, which depends on where files are stored
  * @param lease time after which others take over the unfinished jobs of a silent requester
  * @param mayBeShared whether another requester can open the database while this one runs
  */
@@ -17,11 +22,13 @@ public record JobStoreConfig(
     Duration deadKeptFor,
     long maxKept,
     long maxKeptBytes,
+    @Nullable Long maxResultsBytes,
     Duration lease,
     boolean mayBeShared) {
   /** Returns a copy for a database that only this requester has open. */
   public JobStoreConfig unshared() {
-    return new JobStoreConfig(keptFor, deadKeptFor, maxKept, maxKeptBytes, lease, false);
+    return new JobStoreConfig(
+        keptFor, deadKeptFor, maxKept, maxKeptBytes, maxResultsBytes, lease, false);
   }
 
   /** Returns a copy whose retention limits are capped at these values. */
@@ -31,6 +38,7 @@ public record JobStoreConfig(
         deadKeptFor,
         Math.min(maxKept, jobs),
         Math.min(maxKeptBytes, bytes),
+        Math.min(requireNonNullElse(maxResultsBytes, bytes), bytes),
         lease,
         mayBeShared);
   }

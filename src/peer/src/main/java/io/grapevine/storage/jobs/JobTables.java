@@ -44,6 +44,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
@@ -54,6 +55,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.core.simple.JdbcClient;
@@ -256,6 +258,11 @@ final class JobTables {
     for (JobId predecessor : job.options().predecessors()) {
       batch.add(sql("insert_link"), Columns.id(predecessor), id);
     }
+    for (JobId needed : Arrays.asList(job.options().retryOf(), job.options().payloadFrom())) {
+      if (needed != null) {
+        files.noteChange(batch, needed);
+      }
+    }
     for (Client client : Caller.clientsOf(job)) {
       if (!client.toString().equals(job.client())) {
         batch.add(
@@ -414,6 +421,7 @@ final class JobTables {
     String statement = "record_history";
     if (job.finishedAt() != null) {
       statement = "finish_job";
+      files.noteEnd(batch, job);
       long size =
           job.spec().payload().inlineSize()
               + (change.result() == null ? 0 : change.result().inlineSize());
@@ -435,8 +443,7 @@ final class JobTables {
           null);
     } else if (backoff != null) {
       statement = "give_back";
-      // The backoff is rebased on the store's clock, since that of the scheduler stops while the
-      // machine sleeps.
+      // The backoff counts from now, by the store's clock.
       boolean waits = backoff.isPositive() || job.status() == JobStatus.SCHEDULED;
       values.add((waits ? Reason.TIME : Reason.WORKER).name());
       values.add(waits ? Columns.nanos(clock.instant().plus(backoff)) : null);
@@ -489,6 +496,7 @@ final class JobTables {
    */
   void markDamaged(WriteBatch batch, JobId job, Fault fault, Instant at) throws SQLException {
     batch.add(sql("free_unique_key"), (Object) Columns.id(job));
+    files.noteChange(batch, job);
     batch.addRequired(
         sql("mark_damaged"),
         () -> takenOver(job),
@@ -515,6 +523,7 @@ final class JobTables {
     batch.execute(sql("keep_outcomes_of_schedules"), dialect.anyOf(jobs));
     List<JobId> deleted = batch.query(sql("delete_jobs"), JobTables::id, dialect.anyOf(jobs));
     wakeParents(batch, deleted);
+    files.noteFilesOf(batch, deleted);
     for (String table : DETAILS) {
       batch.execute("DELETE FROM " + table + " WHERE job " + sql("anyOf"), dialect.anyOf(deleted));
     }
@@ -755,16 +764,14 @@ final class JobTables {
                       ? "batch IS NULL AND parent IS NULL"
                       : "parent IS NULL")
               .andIfPresent("id > ?", oldest.after(), Columns::id);
-      case Scope.Batches _ -> where.and("batch = id");
+      case Scope.Batches _ -> where.and("batch IS NOT NULL");
       case Scope.ChildrenOf(JobId parent) ->
           where.and(
               "id IN (SELECT job FROM children WHERE children.parent = ?)", Columns.id(parent));
     }
-    if (!query.statuses().isEmpty()) {
-      restrict(where, query.statuses());
-    }
+
     if (Objects.equals(query.isRetrying(), true)) {
-      where.and("outcome IS NULL AND worker IS NOT NULL");
+      where.and("outcome IS NULL AND coalesce(worker, '') <> ''");
     }
     if (query.isRetried() != null) {
       where.and(query.isRetried() ? "retried_by IS NOT NULL" : "retried_by IS NULL");
@@ -795,31 +802,60 @@ final class JobTables {
     if (!query.caller().isAdministrator()) {
       restrict(where, query.caller());
     }
-    String order = query.scope() instanceof Scope.OldestFirst ? "id" : "id DESC";
-    return ids(where, "ORDER BY " + order + " LIMIT " + (query.limit() + 1));
+    return page(query, where);
   }
 
   /**
-   * Filters by status. The redundant conditions are needed because SQLite uses a partial index only
-   * if the query repeats the index's condition.
+   * Reads a page in the order of an index, so that it passes no children and no jobs in other
+   * states. Unless a filter has an index of its own, that takes one range of {@code jobs_listed}
+   * for each status.
    */
-  private static void restrict(WhereClause where, Set<JobStatus> statuses) {
-    if (statuses.stream().noneMatch(JobStatus::isFinal)) {
-      // Only a claimed job or a parent runs, so a list of running jobs does not read a million
-      // waiting
-      // ones.
-      boolean mayWait = !Set.of(JobStatus.DIALING, JobStatus.RUNNING).containsAll(statuses);
-      where.and(
-          mayWait
-              ? "outcome IS NULL"
-              : "id IN (SELECT id FROM jobs WHERE outcome IS NULL AND owner > '' UNION ALL SELECT"
-                  + " id FROM jobs WHERE waits_for = 'CHILDREN')");
-    } else if (statuses.stream().allMatch(JobStatus::isDead)) {
-      where.and("outcome <> 'SUCCEEDED'");
+  private List<JobId> page(JobQuery query, WhereClause where) {
+    boolean isOldestFirst = query.scope() instanceof Scope.OldestFirst;
+    String order =
+        "ORDER BY %s %s LIMIT %s"
+            .formatted(
+                query.scope() instanceof Scope.Batches ? "batch" : "id",
+                isOldestFirst ? "ASC" : "DESC",
+                query.limit() + 1);
+    List<String> statuses =
+        Stream.of(JobStatus.values())
+            .filter(it -> query.statuses().isEmpty() || query.statuses().contains(it))
+            .filter(it -> !it.isFinal() || !Objects.equals(query.isRetrying(), true))
+            .map(it -> "'" + it + "'")
+            .toList();
+    if (statuses.isEmpty()) {
+      return List.of();
     }
-    where.and(
-        "coalesce(outcome, status) IN (?" + ", ?".repeat(statuses.size() - 1) + ")",
-        statuses.stream().map(Enum::name).toArray());
+    boolean isOfRoots = isOldestFirst || query.scope() instanceof Scope.Jobs;
+    if (isOfRoots
+        && query.worker() == null
+        && query.predecessor() == null
+        && query.labels().isEmpty()) {
+      String ranges =
+          statuses.stream()
+              .map(
+                  it ->
+                      "SELECT id FROM (SELECT id FROM jobs%sAND coalesce(outcome, status) = %s %s) one"
+                          .formatted(where, it, order))
+              .collect(Collectors.joining(" UNION ALL ", "", " " + order));
+      return reads
+          .sql(ranges)
+          .params(statuses.stream().flatMap(_ -> where.values().stream()).toList())
+          .query(JobTables::id)
+          .list();
+    }
+    if (!query.statuses().isEmpty()) {
+      // The empty text keeps the planner from preferring jobs_listed to the index of the filter.
+      where.and("coalesce(outcome, status, '') IN (%s)".formatted(String.join(", ", statuses)));
+      if (Set.of(JobStatus.DIALING, JobStatus.RUNNING).containsAll(query.statuses())) {
+        // Only a claimed job or a parent runs, and those are few.
+        where.and(
+            "id IN (SELECT id FROM jobs WHERE outcome IS NULL AND owner > '' UNION ALL SELECT id"
+                + " FROM jobs WHERE waits_for = 'CHILDREN')");
+      }
+    }
+    return ids(where, order);
   }
 
   /**

@@ -413,7 +413,7 @@ final class Parent {
     }
     state.expanded(place - state.made(), entries.offset());
     if (place == state.listed() && !spec.isBatch() && !list.files().isEmpty()) {
-      releaseFiles(list, entries.next());
+      leaveFilesToChildren(list, entries.next());
     }
     commit();
   }
@@ -422,11 +422,11 @@ final class Parent {
    * Leaves the files of the list to the children, so that each goes when its children have
    * succeeded. A retry needs only those of the children that have failed.
    */
-  private void releaseFiles(Content list, @Nullable Child lastStep) {
+  private void leaveFilesToChildren(Content list, @Nullable Child lastStep) {
     FileList needed = lastStep == null ? FileList.EMPTY : lastStep.payload().files();
     writes.add(
         batch -> {
-          tables.files.releaseResult(batch, spec.id());
+          tables.files.dropResult(batch, spec.id());
           tables.files.use(batch, spec, Role.RESULT, list.largeParts().toList(), needed);
         });
   }
@@ -518,7 +518,7 @@ final class Parent {
         state.phase() == Phase.JOINING ? 0 : payload.largeParts().mapToLong(Blob::size).sum();
     DiskRoom disk = context.database().room();
     if (!disk.fitsResult(ROW_BYTES + 1 + payload.inlineSize())
-        || newBytes > Math.max(0, disk.forTrees())) {
+        || newBytes > Math.max(0, disk.aboveReserve())) {
       throw new DiskFullException(payload.body().size(), null);
     }
     if (newBytes > 0) {
@@ -607,7 +607,7 @@ final class Parent {
 
   /** Stores the results of the children as one content. */
   private Content joinedResults(@Nullable String member, Content arguments) throws IOException {
-    try (FileFolder.Scope files = context.database().folder().open(DiskRoom::forTrees);
+    try (FileFolder.Scope files = context.database().folder().open(DiskRoom::aboveReserve);
         JoinedResults joined = new JoinedResults(files, member)) {
       for (int place = 0; place < state.made(); place += SqlJobTrees.PAGE) {
         for (JobTrees.Ended child : context.trees().inOrder(spec.id(), place)) {
@@ -674,7 +674,7 @@ final class Parent {
     if (!state.keepsList()) {
       writes.add(
           batch -> {
-            tables.files.releaseResult(batch, spec.id());
+            tables.files.dropResult(batch, spec.id());
             tables.files.use(batch, spec, Role.RESULT, result);
           });
     }

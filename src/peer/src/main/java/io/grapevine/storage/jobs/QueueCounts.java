@@ -15,10 +15,12 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -37,6 +39,11 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
   /** While a count takes less than this, operators get a fresh one. */
   private static final Duration QUICK = Duration.ofMillis(100);
 
+  /** So many rows cost too little to be worth remembering their count. */
+  static final int FEW_ROWS = 2_000;
+
+  private static final Duration MAX_DEAD_AGE = Duration.ofMinutes(1);
+
   private final JobTables tables;
   private final JdbcClient reads;
   private final PeriodicTask task =
@@ -48,15 +55,20 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
   private volatile Duration countTook = Duration.ZERO;
   private volatile Map<String, Long> keys = Map.of();
   private final LongAdder deletedEarly = new LongAdder();
+  private final LongAdder deadChanges = new LongAdder();
+  private volatile DeadJobs deadJobs = new DeadJobs(Map.of(), 0, 0);
 
   // Guarded by this.
   private Tally current = new Tally();
+  private long changes;
 
   /** The jobs that this requester has stored since the latest count began, by client. */
   private final Map<String, Size> stored = new HashMap<>();
 
   /** The jobs that it has ended since then. */
   private final Map<String, Size> ended = new HashMap<>();
+
+  private record DeadJobs(Map<WorkType, Long> byType, long changes, long countedAt) {}
 
   private static final class Tally {
     final Map<String, Size> byClient = new HashMap<>();
@@ -102,6 +114,10 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
 
     Size size = new Size(sign, sign * job.payload().inlineSize());
     current.add(job.client(), size);
+    changes++;
+    if (job.options().retryOf() != null) {
+      deadJobsChanged();
+    }
     (sign > 0 ? stored : ended)
         .merge(job.client(), new Size(1, job.payload().inlineSize()), Size::plus);
   }
@@ -118,10 +134,7 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
     if (countTook.compareTo(QUICK) < 0) {
       count();
     }
-    Map<WorkType, Long> dead = new HashMap<>();
-    RowCallbackHandler addDead =
-        row -> dead.put(new WorkType(row.getString("type")), row.getLong("job_count"));
-    reads.sql(tables.sql("count_dead")).query(addDead);
+    Map<WorkType, Long> dead = deadJobs();
     synchronized (this) {
       return Stream.of(current.due, current.scheduled, current.running, dead)
           .flatMap(counted -> counted.keySet().stream())
@@ -130,6 +143,36 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
               Collectors.toMap(
                   type -> type, type -> current.state(type, dead.getOrDefault(type, 0L), now)));
     }
+  }
+
+  /**
+   * Many dead jobs are counted again only after a change here, or after a minute for those of other
+   * requesters.
+   */
+  private Map<WorkType, Long> deadJobs() {
+    DeadJobs latest = deadJobs;
+    long changes = deadChanges.sum();
+    if (latest.changes() == changes
+        && System.nanoTime() - latest.countedAt() < MAX_DEAD_AGE.toNanos()
+        && latest.byType().values().stream().mapToLong(Long::longValue).sum() > FEW_ROWS) {
+      return latest.byType();
+    }
+    Map<WorkType, Long> dead = new HashMap<>();
+    RowCallbackHandler add =
+        row -> dead.put(new WorkType(row.getString("type")), row.getLong("job_count"));
+    reads.sql(tables.sql("count_dead")).query(add);
+    deadJobs = new DeadJobs(dead, changes, System.nanoTime());
+    return dead;
+  }
+
+  /** Notes that this requester has ended, retried or deleted a dead job. */
+  void deadJobsChanged() {
+    deadChanges.increment();
+  }
+
+  /** How many jobs this requester has stored or ended since its start. */
+  synchronized long changes() {
+    return changes;
   }
 
   /** Replaces the tally, and returns how long that took. */
@@ -218,8 +261,20 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
   /** Counts the idempotency keys of each client. Waits for the store. */
   Map<String, Long> countKeys() {
     Map<String, Long> counted = new HashMap<>();
-    RowCallbackHandler add = row -> counted.put(row.getString("client"), row.getLong("key_count"));
-    reads.sql(tables.sql("count_keys")).query(add);
+    RowCallbackHandler add =
+        row -> counted.merge(row.getString("client"), row.getLong("key_count"), Long::sum);
+    byte[] last = Columns.id(new JobId(new UUID(-1, -1)));
+    for (byte[] from = {}; !Arrays.equals(from, last); ) {
+      byte[] to =
+          reads
+              .sql(tables.sql("end_of_keys"))
+              .param(from)
+              .query((row, _) -> row.getBytes(1))
+              .optional()
+              .orElse(last);
+      reads.sql(tables.sql("count_keys")).params(from, to).query(add);
+      from = to;
+    }
     keys = counted;
     return counted;
   }

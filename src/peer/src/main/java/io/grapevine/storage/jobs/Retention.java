@@ -4,8 +4,10 @@ import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.StoredQueue.Size;
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.coordination.machine.DiskRoom;
+import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.Outcome;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
@@ -13,18 +15,22 @@ import io.grapevine.storage.sql.Dialect;
 import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import org.springframework.jdbc.core.RowMapper;
@@ -47,6 +53,9 @@ import org.springframework.jdbc.core.simple.JdbcClient;
  * <p>A tree counts as one job with the size of all, and the children follow when its root is
  * deleted. A job stays as long as its callback is pending, and until the jobs that wait for it have
  * been updated. An idempotency key stays for a day, even if its job does not.
+ *
+ * <p>Counting reads a whole index, so a large store is counted only after it has grown by a
+ * hundredth. The cost thus follows what has changed, and the limits may be exceeded by that much.
  */
 final class Retention implements AutoCloseable {
 
@@ -68,14 +77,16 @@ final class Retention implements AutoCloseable {
       "(content_size <= " + Bytes.MAX_ARRAY + " OR finished_at < ?)";
   private static final String NO_CALLBACK = "id NOT IN " + SqlCallbackStore.PENDING_JOBS;
 
-  /** Sums up the accounts from the index alone. */
-  private static final String ACCOUNTS =
-      """
-      SELECT client, outcome, count(*) FILTER (WHERE %s) AS job_count,
-        sum(content_size) FILTER (WHERE %<s) AS bytes, min(finished_at) AS oldest
-      FROM jobs WHERE outcome IS NOT NULL AND parent IS NULL AND %s GROUP BY outcome, client
-      """
-          .formatted(SMALL_OR_OLD, NO_CALLBACK);
+  /** The rows that one statement counts. */
+  private static final int ROWS_PER_COUNT = 50_000;
+
+  /**
+   * A large store is counted again once it has grown by one part in so many, or after {@link
+   * #MAX_COUNT_AGE}.
+   */
+  private static final int GROWTH_PARTS = 100;
+
+  private static final Duration MAX_COUNT_AGE = Duration.ofHours(1);
 
   private static final Duration KEYS_KEPT = Duration.ofHours(24);
 
@@ -104,6 +115,15 @@ final class Retention implements AutoCloseable {
   private final InstantSource clock;
   private final Consumer<JobId> listener;
   private final PeriodicTask task;
+
+  /** About the bytes in the rows of the jobs that have ended here since the latest count. */
+  private final LongAdder grownBytes = new LongAdder();
+
+  // These fields describe the latest count, and are guarded by this.
+  private List<Account> counted = List.of();
+  private long countedRows;
+  private long changesAtCount;
+  private Instant countedAt = Instant.EPOCH;
 
   /**
    * @param listener called for each deleted job
@@ -134,16 +154,44 @@ final class Retention implements AutoCloseable {
   }
 
   /** Deletes the jobs above the limits now. */
-  void apply() {
-    List<Account> accounts = accounts();
+  synchronized void apply() {
+    if (!isCountDue()) {
+      counted.forEach(this::deleteOld);
+      shrinkFile();
+      return;
+    }
+    List<Account> accounts = count();
     accounts.forEach(this::deleteOld);
     List<Account> successes =
         accounts.stream().filter(account -> !account.outcome.isDead()).toList();
     dropPayloads(successes);
     deleteSurplus(successes);
     deleteSurplus(accounts.stream().filter(account -> account.outcome.isDead()).toList());
-    counts.countKeys().forEach(this::deleteOldKeys);
+    Map<String, Long> keys = counts.countKeys();
+    countedRows += keys.values().stream().mapToLong(Long::longValue).sum();
+    keys.forEach(this::deleteOldKeys);
     shrinkFile();
+    countedAt = clock.instant();
+  }
+
+  /** Notes that a job has ended at this requester. Never waits. */
+  void noteGrowth(Job job) {
+    long result =
+        Optional.ofNullable(job.outcome())
+            .map(Outcome::receipt)
+            .map(it -> it.usage().resultSize())
+            .orElse(0L);
+    grownBytes.add(job.spec().payload().inlineSize() + Math.min(result, Bytes.MAX_PIECE));
+  }
+
+  private boolean isCountDue() {
+    long changes = counts.changes() - changesAtCount;
+    DiskRoom disk = database.room();
+    return countedRows <= QueueCounts.FEW_ROWS
+        || changes > countedRows / GROWTH_PARTS
+        || grownBytes.sum() > config.maxKeptBytes() / GROWTH_PARTS
+        || disk.forNewJobs() < disk.reserve()
+        || Duration.between(countedAt, clock.instant()).abs().compareTo(MAX_COUNT_AGE) > 0;
   }
 
   /** The bytes of a client's large jobs that have just finished, and cannot be deleted yet. */
@@ -262,18 +310,46 @@ final class Retention implements AutoCloseable {
     return deleted;
   }
 
-  private List<Account> accounts() {
-    return reads
-        .sql(ACCOUNTS)
-        .params(sparedSince(), sparedSince())
-        .query(
-            (row, _) ->
-                new Account(
-                    row.getString("client"),
-                    JobStatus.valueOf(row.getString("outcome")),
-                    new Size(row.getLong("job_count"), row.getLong("bytes")),
-                    row.getLong("oldest")))
-        .list();
+  /**
+   * Sums up the accounts. Jobs that ended at the same instant as the last of a portion are missed,
+   * which only keeps a few more.
+   */
+  private List<Account> count() {
+    countedAt = Instant.EPOCH; // If this pass fails, the next one counts again.
+    countedRows = 0;
+    changesAtCount = counts.changes();
+    grownBytes.reset();
+    Map<List<String>, Account> accounts = new LinkedHashMap<>();
+    List<Sum> portion = List.of(new Sum("", "", 0, 0, Size.ZERO, 0));
+    for (long rows = ROWS_PER_COUNT; rows == ROWS_PER_COUNT; countedRows += rows) {
+      Sum last = portion.getLast();
+      portion =
+          database
+              .query(
+                  tables.sql("count_finished"),
+                  Sum::of,
+                  Bytes.MAX_ARRAY,
+                  sparedSince(),
+                  last.outcome(),
+                  last.client(),
+                  last.latest(),
+                  ROWS_PER_COUNT)
+              .list();
+      rows = portion.stream().mapToLong(Sum::rows).sum();
+      for (Sum sum : portion) {
+        if (sum.oldest() != Long.MAX_VALUE) {
+          Account account =
+              accounts.computeIfAbsent(
+                  List.of(sum.outcome(), sum.client()),
+                  _ ->
+                      new Account(
+                          sum.client(), JobStatus.valueOf(sum.outcome()), Size.ZERO, sum.oldest()));
+          account.size = account.size.plus(sum.size());
+        }
+      }
+    }
+    counted = List.copyOf(accounts.values());
+    return counted;
   }
 
   /**
@@ -394,6 +470,20 @@ final class Retention implements AutoCloseable {
   @Override
   public void close() {
     task.close();
+  }
+
+  /** What one portion has of an account. Without a root, {@code oldest} is the largest long. */
+  private record Sum(
+      String outcome, String client, long rows, long latest, Size size, long oldest) {
+    static Sum of(ResultSet row, int number) throws SQLException {
+      return new Sum(
+          row.getString("outcome"),
+          row.getString("client"),
+          row.getLong("row_count"),
+          row.getLong("latest"),
+          new Size(row.getLong("job_count"), row.getLong("bytes")),
+          row.getObject("oldest") == null ? Long.MAX_VALUE : row.getLong("oldest"));
+    }
   }
 
   private record Finished(JobId id, long bytes, long at) {}

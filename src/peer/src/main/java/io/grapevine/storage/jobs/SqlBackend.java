@@ -6,6 +6,7 @@ import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.ScheduleStore;
 import io.grapevine.coordination.SharedStore;
+import io.grapevine.coordination.monitoring.FileUsage;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
@@ -121,9 +122,9 @@ public final class SqlBackend implements AutoCloseable {
     return queues;
   }
 
-  /** The bytes of all clients' files at the latest count. Never waits. */
-  public long fileBytes() {
-    return fileRetention.storedBytes();
+  /** The state of the stored files, as of some seconds ago. Never waits. */
+  public FileUsage fileUsage() {
+    return fileRetention.usage();
   }
 
   /** The callbacks of the jobs that have ended. */
@@ -208,6 +209,10 @@ public final class SqlBackend implements AutoCloseable {
     Optional.ofNullable(job.spec().parent()).ifPresent(this::wakeParent);
     queue.concluded(job.spec());
     counts.changed(job.spec(), -1);
+    retention.noteGrowth(job);
+    if (job.status().isDead()) {
+      counts.deadJobsChanged();
+    }
     if (job.spec().options().callback() != null) {
       callbacks.added();
     }

@@ -156,7 +156,13 @@ final class SqlCallbackStore implements CallbackStore {
 
   @Override
   public void record(Entry result) {
-    write(batch -> compareAndSet(batch, result, result.status().attempts()));
+    write(
+        batch -> {
+          if (compareAndSet(batch, result, result.status().attempts())
+              && result.status().nextAttemptAt() == null) {
+            tables.files.noteChange(batch, result.job());
+          }
+        });
   }
 
   private static boolean compareAndSet(WriteBatch batch, Entry next, int expectedAttempts)

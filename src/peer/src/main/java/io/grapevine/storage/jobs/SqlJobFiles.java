@@ -8,10 +8,13 @@ import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.machine.DiskFullException;
 import io.grapevine.coordination.machine.FileChangedException;
 import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.coordination.machine.Reclaimer;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.FileList;
+import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Digest;
@@ -33,6 +36,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +44,7 @@ import org.springframework.jdbc.core.RowMapper;
 
 /**
  * Stores the blobs of jobs, and the rows that say which job uses which. The statements are in
- * {@code files.sql}. {@link FileRetention} releases them again.
+ * {@code files.sql}. {@link FileRetention} deletes them again.
  */
 final class SqlJobFiles implements JobFiles {
   private static final int DIGESTS_PER_QUERY = 1_000;
@@ -74,11 +78,6 @@ final class SqlJobFiles implements JobFiles {
 
   <T> List<T> query(String name, RowMapper<T> mapper, Object... values) {
     return StoreFailures.read(database.query(sql(name), mapper, values)::list);
-  }
-
-  /** See {@link Database#scan}. */
-  <T> List<T> scan(String name, RowMapper<T> mapper, Object... values) {
-    return StoreFailures.read(() -> database.scan(sql(name), mapper, values));
   }
 
   // Writing
@@ -193,8 +192,49 @@ final class SqlJobFiles implements JobFiles {
     batch.execute(sql("share_result"), Columns.id(to), role.name(), Columns.id(from));
   }
 
-  void releaseResult(WriteBatch batch, JobId job) throws SQLException {
-    batch.execute(sql("release_result"), (Object) Columns.id(job));
+  void dropResult(WriteBatch batch, JobId job) throws SQLException {
+    noteFilesOf(batch, List.of(job));
+    batch.execute(sql("delete_result_uses"), (Object) Columns.id(job));
+  }
+
+  /** Tells the next {@link FileReview} that these jobs are about to lose uses. */
+  void noteFilesOf(WriteBatch batch, List<JobId> jobs) throws SQLException {
+    batch.execute(
+        sql("note_files_of_jobs"),
+        ThreadLocalRandom.current().nextLong(),
+        database.dialect().anyOf(jobs));
+  }
+
+  /** Tells the next {@link FileReview} to look at the uses that depend on a job. */
+  void noteChange(WriteBatch batch, JobId job) throws SQLException {
+    batch.add(sql("note_changed_job"), Columns.id(job), ThreadLocalRandom.current().nextLong());
+  }
+
+  /** Like {@link #noteChange} for a job that ends. A plain one without files costs no row. */
+  void noteEnd(WriteBatch batch, Job job) throws SQLException {
+    JobOptions options = job.spec().options();
+    if (job.isParent()
+        || job.spec().payload().hasBlobs()
+        || options.retryOf() != null
+        || options.payloadFrom() != null) {
+      noteChange(batch, job.id());
+    }
+  }
+
+  /** See {@link JobStore#release}. */
+  void release(WriteBatch batch, JobId job) throws SQLException {
+    batch.add(sql("release_job"), (Object) Columns.id(job));
+    noteChange(batch, job);
+  }
+
+  /** The id that stands in for a job in the uses of a client's uploads. */
+  static JobId uploadsOf(String client) {
+    return Columns.job(Digest.of(client.getBytes(UTF_8)).toBytes());
+  }
+
+  @Override
+  public long disposableBytes() {
+    return database.folder().reclaimer().evictableBytes(Reclaimer.Purpose.UPLOAD);
   }
 
   @Override
@@ -204,13 +244,17 @@ final class SqlJobFiles implements JobFiles {
 
   @Override
   public void upload(String client, Blob blob) {
-    JobId holder = Columns.job(Digest.of(client.getBytes(UTF_8)).toBytes());
+    JobId holder = uploadsOf(client);
     // The pin has an owner of its own, or each upload would prolong those of all earlier ones.
     put(new JobId(UUID.randomUUID()), FileList.EMPTY, Stream.of(blob));
     Write write =
         batch -> {
           batch.execute(
-              sql("release"), Columns.id(holder), blob.digest().toBytes(), Role.UPLOAD.name());
+              sql("delete_use"),
+              Columns.id(holder),
+              blob.digest().toBytes(),
+              Role.UPLOAD.name(),
+              Long.MAX_VALUE);
           blobs.require(batch, blob);
           insertUse(batch, holder, client, Role.UPLOAD, blob, null);
         };

@@ -368,12 +368,25 @@ public final class SqlJobStore implements JobStore {
                   tables.sql("deletable_jobs"), JobTables::id, database.dialect().anyOf(ids)));
         };
     List<JobId> deleted = StoreFailures.join(writer.call(deletion));
+    backend.counts.deadJobsChanged();
     for (JobId id : deleted) {
       cache.remove(id);
       database.notifications().publish(SqlBackend.DELETED_HINT + id);
     }
     backend.wake();
     return Set.copyOf(deleted);
+  }
+
+  @Override
+  public void release(JobId job) {
+    StoreFailures.await(writer.submit(batch -> tables.files.release(batch, job)), WRITE_LIMIT);
+    // The client's next submission should find its quota free.
+    backend.fileRetention.applySoon();
+  }
+
+  @Override
+  public Optional<JobId> highestId() {
+    return read(database.query(tables.sql("highest_id"), JobTables::id)::optional);
   }
 
   @Override

@@ -5,7 +5,10 @@ import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.job.data.Digest;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
@@ -15,6 +18,15 @@ import java.util.stream.Stream;
  * drop the damaged blob. Implementations are thread-safe.
  */
 public interface BlobStore extends Blob.Source {
+  /** Where new blobs are kept. */
+  enum Place {
+    FOLDER,
+    DATABASE,
+    BUCKET
+  }
+
+  Place place();
+
   /**
    * Stores those of the blobs that are missing, and waits until they are durable. All are then
    * spared for a while, so that {@link #require} hardly ever fails.
@@ -47,8 +59,24 @@ public interface BlobStore extends Blob.Source {
 
   boolean contains(Digest digest, long size);
 
+  /**
+   * Lets the next {@link #deleteUnused} look at blobs that have lost uses. The caller holds {@link
+   * StoreLock#BLOBS}.
+   */
+  void mayBeUnused(WriteBatch batch, List<Digest> digests) throws SQLException;
+
   /** Deletes the blobs that no row names, including what a crash has left behind. */
   void deleteUnused(BooleanSupplier mayContinue);
+
+  /**
+   * The bytes in this peer's folder whose deletion has to wait for a pin or a backup. Never waits.
+   */
+  default long unusedBytes() {
+    return 0;
+  }
+
+  /** The mark of a backup, if the latest deletion had to wait for it. Never waits. */
+  Optional<Path> blockingBackup();
 
   /** The failure of a write whose blob is not there. */
   static StoreException missing(Digest digest) {

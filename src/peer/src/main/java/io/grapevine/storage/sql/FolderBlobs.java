@@ -8,13 +8,18 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.Path;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Gatherers;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The blobs of an SQLite store, which are those in the peer's folder. The store's only writer both
@@ -27,7 +32,7 @@ final class FolderBlobs implements BlobStore {
   /** An older mark was left by a backup that was killed. */
   private static final Duration MAX_BACKUP_TIME = Duration.ofDays(1);
 
-  private static final int DIGESTS_PER_QUERY = 500;
+  private static final Logger LOG = LoggerFactory.getLogger(FolderBlobs.class);
 
   /** A file that has been copied to the bucket is not needed here either. */
   private static final String UNUSED =
@@ -38,6 +43,12 @@ final class FolderBlobs implements BlobStore {
   private final Database database;
   private final FileFolder folder;
   private final FileFolder.Scope reader;
+
+  /** The sizes of the blobs that were found unused, and are not deleted yet. */
+  private final Map<Digest, Long> unused = new LinkedHashMap<>();
+
+  private volatile long unusedBytes;
+  private volatile boolean isBlockedByBackup;
 
   FolderBlobs(Database database) {
     this.database = database;
@@ -57,7 +68,7 @@ final class FolderBlobs implements BlobStore {
 
   @Override
   public void put(JobId job, Stream<Blob> blobs) throws IOException {
-    folder.of(job).addDurably(blobs);
+    folder.forUploadOf(job).addDurably(blobs);
   }
 
   @Override
@@ -69,29 +80,77 @@ final class FolderBlobs implements BlobStore {
 
   @Override
   public void insert(WriteBatch batch, JobId job, Blob blob) throws IOException {
-    put(job, Stream.of(blob));
+    // This runs on the writer, and so cannot wait for an eviction.
+    folder.of(job).addDurably(Stream.of(blob));
+  }
+
+  @Override
+  public Place place() {
+    return Place.FOLDER;
+  }
+
+  @Override
+  public void mayBeUnused(WriteBatch batch, List<Digest> digests) {
+    digests.forEach(folder.orphans()::suspect);
   }
 
   @Override
   public void deleteUnused(BooleanSupplier mayContinue) {
-    try (Stream<Digest> all = folder.unpinned()) {
-      all.gather(Gatherers.windowFixed(DIGESTS_PER_QUERY))
-          .takeWhile(_ -> mayContinue.getAsBoolean() && !isBackupRunning())
-          .flatMap(
-              some ->
-                  database
-                      .query(UNUSED, FolderBlobs::digest, Dialect.SQLITE.anyDigestOf(some))
-                      .list()
-                      .stream())
-          .forEach(this::deleteIfUnused);
+    var _ = deleteUnlessBackupRuns(mayContinue, false);
+  }
+
+  /**
+   * Returns false if a backup forbids all deletions.
+   *
+   * @param isMoreUnused whether the caller has something to delete too
+   */
+  synchronized boolean deleteUnlessBackupRuns(BooleanSupplier mayContinue, boolean isMoreUnused) {
+    boolean isBackupRunning = isBackupRunning();
+    do {
+      List<Digest> suspects = folder.orphans().next();
+      if (!suspects.isEmpty()) {
+        for (Digest digest :
+            database
+                .query(UNUSED, FolderBlobs::digest, Dialect.SQLITE.anyDigestOf(suspects))
+                .list()) {
+          unused.put(digest, folder.root().resolve(digest.hex()).toFile().length());
+        }
+      }
+      if (!isBackupRunning) {
+        unused
+            .keySet()
+            .removeIf(
+                it -> !folder.isPinned(it) && mayContinue.getAsBoolean() && deleteIfUnused(it));
+      }
+    } while (folder.orphans().hasNext() && mayContinue.getAsBoolean());
+    unusedBytes = unused.values().stream().mapToLong(Long::longValue).sum();
+    boolean isBlocked = isBackupRunning && (isMoreUnused || unusedBytes > 0);
+    if (isBlocked && !isBlockedByBackup) {
+      LOG.warn(
+          "Unused files are not deleted while {} marks a backup. If none is running, delete that"
+              + " file.",
+          folder.root().resolve(BACKUP_MARK));
     }
+    isBlockedByBackup = isBlocked;
+    return !isBackupRunning;
+  }
+
+  @Override
+  public long unusedBytes() {
+    return unusedBytes;
+  }
+
+  @Override
+  public Optional<Path> blockingBackup() {
+    return Optional.of(folder.root().resolve(BACKUP_MARK)).filter(_ -> isBlockedByBackup);
   }
 
   private static Digest digest(ResultSet row, int number) throws SQLException {
     return new Digest(row.getString("value"));
   }
 
-  private void deleteIfUnused(Digest digest) {
+  /** Returns false if a backup has come between. */
+  private boolean deleteIfUnused(Digest digest) {
     Write deletion =
         batch -> {
           String one = Dialect.SQLITE.anyDigestOf(List.of(digest));
@@ -104,11 +163,12 @@ final class FolderBlobs implements BlobStore {
     try (var _ = FileChannel.open(folder.root().resolve(digest.hex()))) {
       database.writer().submit(batch -> batch.afterRows(deletion)).join();
     } catch (IOException _) {
-      // It is gone already, or the next pass tries again.
+      // It is gone already, or the next full listing finds it again.
     }
+    return !isBackupRunning();
   }
 
-  boolean isBackupRunning() {
+  private boolean isBackupRunning() {
     long begunAt = folder.root().resolve(BACKUP_MARK).toFile().lastModified();
     return System.currentTimeMillis() - begunAt < MAX_BACKUP_TIME.toMillis();
   }

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.coordination.machine.BlobFile;
+import io.grapevine.coordination.machine.Orphans;
 import io.grapevine.job.JobId;
 import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Bytes;
@@ -13,6 +14,7 @@ import io.grapevine.job.data.Digest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -20,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -332,23 +335,75 @@ final class SqlBlobs implements BlobStore {
   }
 
   @Override
-  public void deleteUnused(BooleanSupplier mayContinue) {
+  public Place place() {
+    return bucket == null ? Place.DATABASE : Place.BUCKET;
+  }
+
+  @Override
+  public Optional<Path> blockingBackup() {
+    return Optional.ofNullable(earlier).flatMap(FolderBlobs::blockingBackup);
+  }
+
+  @Override
+  public void mayBeUnused(WriteBatch batch, List<Digest> digests) throws SQLException {
+    batch.execute(sql.get("make_due"), database.dialect().anyDigestOf(digests));
     if (earlier != null) {
-      if (earlier.isBackupRunning()) {
-        return;
-      }
-      earlier.deleteUnused(mayContinue);
-    } else {
-      try (Stream<Digest> leftBehind = database.folder().unpinned()) {
-        leftBehind.forEach(database.folder()::deleteUnlessPinned);
-      }
+      earlier.mayBeUnused(batch, digests);
     }
-    List<Copy> unused =
-        database.scan(
-            sql.get("unused_copies"),
-            (row, _) ->
-                new Copy(
-                    Columns.digest(row, "id"), row.getLong("size"), row.getInt("in_bucket") == 1));
+  }
+
+  @Override
+  public void deleteUnused(BooleanSupplier mayContinue) {
+    List<Digest> due = due();
+    List<Copy> unused = unusedAmong(due);
+    if (earlier == null) {
+      Orphans leftBehind = database.folder().orphans();
+      do {
+        leftBehind.next().forEach(database.folder()::deleteUnlessPinned);
+      } while (leftBehind.hasNext());
+    } else if (!earlier.deleteUnlessBackupRuns(mayContinue, !unused.isEmpty())) {
+      return;
+    }
+    delete(unused, mayContinue);
+    // The same blobs come again if they cannot be deleted now, as in an outage of the bucket.
+    for (List<Digest> next;
+        due.size() == BLOBS_PER_WRITE && mayContinue.getAsBoolean() && !(next = due()).equals(due);
+        due = next) {
+      delete(unusedAmong(next), mayContinue);
+    }
+  }
+
+  private List<Digest> due() {
+    return database
+        .query(
+            sql.get("due_blobs"),
+            (row, _) -> Columns.digest(row, "digest"),
+            database.clock().millis(),
+            BLOBS_PER_WRITE)
+        .list();
+  }
+
+  /** Returns the unused copies of these blobs, and notes that the others need no further look. */
+  private List<Copy> unusedAmong(List<Digest> due) {
+    String digests = database.dialect().anyDigestOf(due);
+    GroupWriter.Call<List<Copy>> look =
+        batch -> {
+          if (!StoreLock.BLOBS.tryAcquire(batch, database.dialect())) {
+            return List.of();
+          }
+          batch.execute(sql.get("settle_copies"), digests);
+          batch.execute(sql.get("make_unused_due"), digests);
+          return batch.query(
+              sql.get("unused_copies"),
+              (row, _) ->
+                  new Copy(
+                      Columns.digest(row, "id"), row.getLong("size"), row.getInt("in_bucket") == 1),
+              digests);
+        };
+    return due.isEmpty() ? List.of() : await(database.writer().call(look));
+  }
+
+  private void delete(List<Copy> unused, BooleanSupplier mayContinue) {
     unused.stream()
         .filter(copy -> !copy.isInBucket())
         .forEach(copy -> deleteRows(copy, mayContinue));

@@ -162,6 +162,24 @@ public final class WriteBatch {
     return found;
   }
 
+  /** Runs a change now, once for each of these rows. All take one round trip. */
+  public void executeEach(String sql, List<@Nullable Object[]> rows) throws SQLException {
+    if (!rows.isEmpty()) {
+      var _ = sendEach(sql, rows);
+    }
+  }
+
+  private int[] sendEach(String sql, List<@Nullable Object[]> rows) throws SQLException {
+    sendDeferred();
+    PreparedStatement statement = statement(sql);
+    statement.clearBatch();
+    for (@Nullable Object[] row : rows) {
+      bind(statement, 0, row);
+      statement.addBatch();
+    }
+    return statement.executeBatch();
+  }
+
   /** Like {@link #queryAll}, for a change that returns nothing. */
   public void executeAll(String sql, List<@Nullable Object[]> rows) throws SQLException {
     if (takesColumns(sql) && !rows.isEmpty()) {
@@ -379,14 +397,7 @@ public final class WriteBatch {
         statement.clearParameters();
         return;
       }
-      sendDeferred();
-      PreparedStatement statement = statement(sql);
-      statement.clearBatch();
-      for (@Nullable Object[] row : rows) {
-        bind(statement, 0, row);
-        statement.addBatch();
-      }
-      int[] counts = statement.executeBatch();
+      int[] counts = sendEach(sql, rows);
       for (int row = 0; row < counts.length; row++) {
         check(row, counts[row] != 0);
       }

@@ -3,8 +3,10 @@ package io.grapevine.work.runner;
 import io.grapevine.coordination.JobRunner;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.monitoring.JobTracing;
+import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
+import io.grapevine.job.JobId;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Readiness;
@@ -55,6 +57,12 @@ public final class HandlerRunner implements JobRunner {
   private static final Failure PAUSED =
       Failure.transientFailure(FailureCode.WORKER_STOPPING, "The owner has paused this machine.");
 
+  /** This code hands the job back, which costs it no attempt. */
+  private static final Failure RAN_OUT =
+      Failure.transientFailure(
+          FailureCode.WORKER_STOPPING,
+          "The disk of this peer was full, so the job waits for room.");
+
   /** A handler that heeds its interrupt has usually returned by then. */
   private static final Duration OVERDUE = Duration.ofSeconds(1);
 
@@ -62,6 +70,7 @@ public final class HandlerRunner implements JobRunner {
   private final Map<WorkType, Integer> concurrency;
   private final RunnerConfig config;
   private final Availability availability;
+  private final OwnResults ownResults;
 
   /** Counts the pauses, so that the timer of an earlier one evicts no job. */
   private final AtomicInteger pauses = new AtomicInteger();
@@ -92,6 +101,7 @@ public final class HandlerRunner implements JobRunner {
     this.config = config;
     this.availability = availability;
     this.tracing = tracing;
+    this.ownResults = new OwnResults(config.folder());
   }
 
   private static ScheduledExecutorService timer() {
@@ -123,6 +133,9 @@ public final class HandlerRunner implements JobRunner {
   }
 
   private Optional<String> blockage(WorkType type) {
+    if (ownResults.mustWait(type)) {
+      return Optional.of(Failure.AWAITS_ROOM);
+    }
     if (stuck.isEmpty()) {
       return Optional.empty();
     }
@@ -143,7 +156,7 @@ public final class HandlerRunner implements JobRunner {
 
   @Override
   public long room() {
-    return config.folder().latestRoom();
+    return config.folder().latestRoom().forFiles();
   }
 
   @Override
@@ -265,14 +278,44 @@ public final class HandlerRunner implements JobRunner {
   }
 
   private RunResult work(HandlerRun run, WorkHandler handler) {
-    return guarded(run, () -> result(run, handler));
-  }
-
-  private WorkResult result(HandlerRun run, WorkHandler handler) throws InterruptedException {
-    Thread thread = Thread.currentThread();
-    ClassLoader usual = thread.getContextClassLoader();
+    JobId id = run.assignment().attempt().job();
+    boolean isOwn = run.assignment().requester().equals(config.self());
+    if (isOwn
+        && !ownResults.admit(
+            id,
+            run.type(),
+            () -> runs.values().stream().filter(it -> it.type().equals(run.type())).count())) {
+      return new RunResult.Failed(
+          Failure.transientFailure(FailureCode.DEFERRED, Failure.AWAITS_ROOM));
+    }
+    RunResult ending;
+    boolean wasFull;
     try (RunContext job =
         new RunContext(run, config.folder().of(run.assignment(), config.self()))) {
+      ending = guarded(run, () -> result(run, handler, job));
+      wasFull =
+          ending instanceof RunResult.Failed
+              && (job.blobs().hasRunOut() || config.folder().isFull());
+    }
+    if (isOwn && ending instanceof RunResult.Completed(Content result, var _)) {
+      ownResults.succeeded(run.type(), result);
+    }
+    // A program may have deleted its files again, so that only its error tells of the full disk.
+    boolean hasRunOut =
+        isOwn
+            && ending instanceof RunResult.Failed(Failure failure)
+            && failure.retryable()
+            && !failure.code().isLimit()
+            && (wasFull
+                || (failure.detail() + failure.stackTrace()).contains("No space left on device"));
+    return hasRunOut && ownResults.ranOut(id, wasFull) ? new RunResult.Failed(RAN_OUT) : ending;
+  }
+
+  private WorkResult result(HandlerRun run, WorkHandler handler, RunContext job)
+      throws InterruptedException {
+    Thread thread = Thread.currentThread();
+    ClassLoader usual = thread.getContextClassLoader();
+    try {
       List<PayloadError> errors =
           job.withMemory(() -> catalog.check(handler.type(), job.payload()));
       if (!errors.isEmpty()) {

@@ -1,4 +1,4 @@
--- The statements of SqlJobFiles and FileRetention. The head of jobs.sql explains the form of this file.
+-- The statements of SqlJobFiles and FileReview. The head of jobs.sql explains the form of this file.
 
 -- name: insert_use
 INSERT INTO file_uses (job, digest, role, client, size, media_type, since)
@@ -9,11 +9,21 @@ WHERE TRUE ON CONFLICT DO NOTHING
 INSERT INTO file_uses (job, digest, role, client, size, media_type, since)
 SELECT ?, digest, ?, client, size, media_type, since FROM file_uses WHERE job = ? AND role = 'RESULT' ON CONFLICT DO NOTHING
 
--- name: release_result
+-- name: note_changed_job
+INSERT INTO changed_jobs (job, nonce) SELECT * FROM ${rows job bytea, nonce bigint}
+
+-- name: note_files_of_jobs
+INSERT INTO changed_files (digest, client, nonce) SELECT digest, client, ? FROM file_uses WHERE job ${anyOf} ON CONFLICT DO NOTHING
+
+-- name: release_job
+UPDATE jobs SET released = 1 WHERE id = ?
+
+-- name: delete_result_uses
 DELETE FROM file_uses WHERE job = ? AND role = 'RESULT'
 
--- name: release
-DELETE FROM file_uses WHERE job = ? AND digest = ? AND role = ?
+-- name: delete_use
+-- A use that was made again since then stays.
+DELETE FROM file_uses WHERE job = ? AND digest = ? AND role = ? AND since <= ?
 
 -- name: file_of_job
 SELECT size, media_type FROM file_uses WHERE job = ? AND digest = ? AND media_type IS NOT NULL LIMIT 1
@@ -24,55 +34,101 @@ SELECT digest FROM file_uses WHERE job = ? AND digest ${anyOf}
 -- name: sizes_for_client
 SELECT given.job AS digest, (SELECT size FROM file_uses WHERE digest = given.job AND client = ? LIMIT 1) AS size FROM ${idTable}
 
--- Retention. Like the counts of the queue, these queries read a whole table, and run less often while they are slow. -----
+-- Reviews --------------------------------------------------------------------------------------------------------------
 
--- name: any_use
-SELECT job FROM file_uses ORDER BY job LIMIT 1
+-- name: is_review_due
+SELECT (SELECT review_at FROM file_uses WHERE review_at <= ? ORDER BY review_at LIMIT 1) IS NOT NULL
+  OR (SELECT job FROM changed_jobs ORDER BY job LIMIT 1) IS NOT NULL
+  OR (SELECT digest FROM changed_files ORDER BY digest LIMIT 1) IS NOT NULL
 
--- name: spent_uses
-SELECT job, digest, role FROM file_uses used
-WHERE CASE WHEN role = 'UPLOAD'
-  THEN since < ? OR EXISTS (
-    SELECT 1 FROM file_uses WHERE digest = used.digest AND client = used.client AND role <> 'UPLOAD' AND since >= used.since)
-  ELSE (
-    SELECT child.outcome = 'SUCCEEDED' AND (
-      SELECT role = 'PAYLOAD' OR (outcome = 'SUCCEEDED' AND batch IS NULL) FROM jobs WHERE id = child.parent)
-    FROM jobs child WHERE child.id = used.job) END
-LIMIT ?
+-- name: next_changed_jobs
+SELECT job, nonce FROM changed_jobs ORDER BY job LIMIT ?
+
+-- name: delete_changed_job
+DELETE FROM changed_jobs WHERE job = ? AND nonce = ?
+
+-- name: next_changed_files
+SELECT digest, client, nonce FROM changed_files ORDER BY digest LIMIT ?
+
+-- name: delete_changed_file
+DELETE FROM changed_files WHERE digest = ? AND client = ? AND nonce = ?
+
+-- name: dependent_uses
+SELECT job, digest, role FROM file_uses WHERE depends_on ${anyOf} LIMIT ?
+
+-- name: make_use_due
+UPDATE file_uses SET review_at = 0, depends_on = NULL WHERE job = ? AND digest = ? AND role = ?
 
 -- name: uses
--- Each use with the state of its tree. The root is looked up, because a retry moves children to another tree.
--- A success can best do without its payload, while a dead job needs just that for a retry.
-SELECT job, digest, role, used.client AS client, ${greatest}(size, 4096) AS size, top.id AS root, finished_at,
-  CASE WHEN outcome = 'SUCCEEDED' THEN 0 ELSE 1 END AS is_dead,
-  CASE WHEN (role = 'PAYLOAD' AND job = top.id) = (outcome = 'SUCCEEDED') THEN 0 ELSE 1 END AS is_precious,
-  CASE WHEN outcome IS NULL
-    OR (finished_at > ? AND (role = 'RESULT' OR outcome <> 'SUCCEEDED'))
-    OR (SELECT outcome IS NULL FROM jobs WHERE id = top.retried_by)
-    OR (role = 'RESULT' AND (SELECT 1 FROM jobs WHERE payload_from = top.id AND outcome IS NULL LIMIT 1) = 1)
-    OR (SELECT next_attempt_at FROM callbacks WHERE job = top.id) IS NOT NULL THEN 1 ELSE 0 END AS is_held
-FROM file_uses used LEFT JOIN jobs top ON top.id ${equals (
+-- Each use with the facts of its tree. The root is looked up, because a retry moves children to another tree.
+-- needed_by is the nearest job that still needs the file, and fresh_since is when its hour began, if it gets one.
+SELECT used.job AS job, digest, role, used.client AS client, since, top.id AS root,
+  top.outcome <> 'SUCCEEDED' AS is_dead, top.released AS released,
+  own.outcome = 'SUCCEEDED' AND own.parent IS NOT NULL
+    AND (role = 'PAYLOAD' OR (above.outcome = 'SUCCEEDED' AND above.batch IS NULL)) AS is_spent,
+  CASE WHEN top.released IS NULL AND (role = 'RESULT' OR top.outcome <> 'SUCCEEDED') THEN top.finished_at END AS fresh_since,
+  coalesce(
+    CASE WHEN own.outcome IS NULL THEN used.job WHEN above.outcome IS NULL THEN own.parent
+      WHEN top.outcome IS NULL THEN coalesce(top.id, used.job) END,
+    (SELECT id FROM jobs WHERE id = top.retried_by AND finished_at IS NULL),
+    (SELECT id FROM jobs WHERE role = 'RESULT' AND payload_from = top.id AND outcome IS NULL LIMIT 1),
+    (SELECT CASE WHEN next_attempt_at IS NOT NULL THEN job END FROM callbacks WHERE job = top.id)) AS needed_by
+FROM file_uses used
+LEFT JOIN jobs own ON own.id ${equals used.job}
+LEFT JOIN jobs above ON above.id ${equals own.parent}
+LEFT JOIN jobs top ON top.id ${equals CASE WHEN above.parent IS NULL THEN coalesce(own.parent, used.job) ELSE (
   WITH RECURSIVE upward AS (
-    SELECT id, parent FROM jobs WHERE id = used.job
+    SELECT id, parent FROM jobs WHERE id = above.parent
     UNION ALL SELECT parent, (SELECT parent FROM jobs WHERE id = upward.parent) FROM upward WHERE parent IS NOT NULL)
-  SELECT id FROM upward WHERE parent IS NULL)}
+  SELECT id FROM upward WHERE parent IS NULL) END}
 
--- name: files
--- A file counts once for each client.
-SELECT digest, client, max(size) AS size, max(is_held) AS is_held, max(is_dead) AS is_dead, max(is_precious) AS is_precious,
-  max(finished_at) AS finished_at
-FROM (${uses}) each_use GROUP BY digest, client
+-- name: due_uses
+${uses} WHERE review_at <= ? ORDER BY review_at LIMIT ?
+
+-- name: set_state
+UPDATE file_uses SET state = ?, review_at = ?, depends_on = ? WHERE job = ? AND digest = ? AND role = ?
+
+-- name: highest_use
+${forEach digest bytea, client text}
+SELECT digest, client, state, since, size FROM file_uses WHERE digest = given.digest AND client = given.client
+ORDER BY state DESC, since DESC LIMIT 1
+
+-- name: counted_file
+${forEach digest bytea, client text}
+SELECT digest, client, state, since, size FROM client_files WHERE digest = given.digest AND client = given.client LIMIT 1
+
+-- name: put_file
+INSERT INTO client_files (digest, client, state, since, size) VALUES (?, ?, ?, ?, ?)
+ON CONFLICT (digest, client) DO UPDATE SET state = excluded.state, since = excluded.since, size = excluded.size
+
+-- name: delete_file
+DELETE FROM client_files WHERE digest = ? AND client = ?
+
+-- name: add_to_account
+INSERT INTO file_accounts (client, state, bytes) VALUES (?, ?, ?)
+ON CONFLICT (client, state) DO UPDATE SET bytes = file_accounts.bytes + excluded.bytes
+
+-- name: delete_empty_account
+DELETE FROM file_accounts WHERE client = ? AND state = ? AND bytes = 0
 
 -- name: accounts
-SELECT client, is_held, is_dead, sum(size) AS bytes FROM (${files}) each_file GROUP BY client, is_held, is_dead
+SELECT client, state, bytes FROM file_accounts
+
+-- Eviction -------------------------------------------------------------------------------------------------------------
+
+-- name: oversized_file
+SELECT digest, client, state, since, size FROM client_files WHERE state = ? AND size > ? ORDER BY size DESC LIMIT 1
 
 -- name: next_to_evict
--- A file that exceeds the limit by itself goes first, so that it takes no others with it.
-SELECT digest, size FROM (${files}) each_file WHERE client = ? AND is_held = 0 AND is_dead = ? AND is_precious <= ?
-ORDER BY size > ? DESC, is_precious, finished_at LIMIT ?
+SELECT digest, client, state, since, size FROM client_files WHERE state = ? AND client = ? ORDER BY since LIMIT ?
 
 -- name: evictable_uses
-SELECT job, digest, role, root FROM (${uses}) each_use WHERE digest = ? AND client = ? AND is_held = 0 LIMIT ?
+-- It does not trust the stored states, since a job may have come to need the file after their review.
+SELECT * FROM (SELECT *, CASE WHEN needed_by IS NOT NULL OR fresh_since > ? THEN 1 ELSE 0 END AS is_held FROM (${uses}) facts) each_use
+WHERE digest = ? AND client = ? AND is_held = 0 LIMIT ?
+
+-- name: any_use_of_file
+${uses} WHERE digest = ? AND used.client = ? LIMIT 1
 
 -- name: forbid_reuse
 -- The retry of a tree that has lost a file begins anew.

@@ -345,14 +345,38 @@ FROM jobs WHERE owner > '' AND outcome IS NULL GROUP BY 1, 2, 3
 
 -- name: count_dead
 SELECT type, count(*) AS job_count FROM jobs
-WHERE outcome <> 'SUCCEEDED' AND outcome <> 'CANCELLED' AND batch IS NULL AND parent IS NULL AND retried_by IS NULL GROUP BY type
+WHERE coalesce(outcome, status) IN ('FAILED', 'REFUSED', 'EXPIRED') AND batch IS NULL AND parent IS NULL AND retried_by IS NULL GROUP BY type
 
 -- name: count_recent_ends
-SELECT type, (finished_at - ?) / ? AS period_index, outcome = 'SUCCEEDED' AS succeeded, count(*) AS job_count FROM jobs
-WHERE outcome IS NOT NULL AND outcome <> 'CANCELLED' AND finished_at >= ? GROUP BY 1, 2, 3
+-- The recursion is a loose index scan, which finds the clients of each outcome. So only recent jobs are read.
+WITH RECURSIVE accounts AS (
+  SELECT column1 AS ending, (SELECT client FROM jobs WHERE outcome = column1 ORDER BY client LIMIT 1) AS name
+  FROM (VALUES ('SUCCEEDED'), ('FAILED'), ('REFUSED'), ('EXPIRED')) outcomes
+  UNION ALL SELECT ending, (SELECT client FROM jobs WHERE outcome = ending AND client > name ORDER BY client LIMIT 1)
+  FROM accounts WHERE name IS NOT NULL)
+SELECT type, (finished_at - ?) / ? AS period_index, outcome = 'SUCCEEDED' AS succeeded, count(*) AS job_count
+FROM accounts CROSS JOIN jobs WHERE id ${in SELECT id FROM jobs WHERE outcome = ending AND client = name AND finished_at >= ?}
+GROUP BY 1, 2, 3
+
+-- name: end_of_keys
+-- Whole indexes are counted in portions, so that no statement holds its snapshot for long. This finds the end of one.
+SELECT job FROM job_keys WHERE job > ? ORDER BY job LIMIT 1 OFFSET 50000
 
 -- name: count_keys
-SELECT client, count(*) AS key_count FROM job_keys GROUP BY client
+SELECT client, count(*) AS key_count FROM job_keys WHERE job > ? AND job <= ? GROUP BY client
+
+-- name: count_finished
+-- It sums up the next portion of the finished jobs, from the index alone. Only the roots without a pending callback count.
+SELECT outcome, client, count(*) AS row_count, max(finished_at) AS latest, min(finished_at) FILTER (WHERE is_root) AS oldest,
+  count(*) FILTER (WHERE is_root AND is_counted) AS job_count, sum(content_size) FILTER (WHERE is_root AND is_counted) AS bytes
+FROM (
+  SELECT outcome, client, finished_at, content_size, content_size <= ? OR finished_at < ? AS is_counted,
+    parent IS NULL AND id NOT IN (SELECT job FROM callbacks WHERE next_attempt_at IS NOT NULL) AS is_root
+  FROM jobs WHERE outcome IS NOT NULL AND (outcome, client, finished_at) > (?, ?, ?) ORDER BY outcome, client, finished_at LIMIT ?) portion
+GROUP BY outcome, client ORDER BY outcome, client
+
+-- name: highest_id
+SELECT id FROM jobs ORDER BY id DESC LIMIT 1
 
 -- Deleting -------------------------------------------------------------------------------------------------------------
 

@@ -1,5 +1,7 @@
 -- The statements of SqlBlobs. The head of jobs/jobs.sql explains the form of this file.
 
+-- A copy is looked at when its kept_until has passed, and so at once if that is 1. One that is found in use gets 0.
+
 -- name: in_an_hour
 ${nowMillis} + 3600000
 
@@ -16,7 +18,7 @@ ${lock_present}, changed AS (UPDATE blobs SET kept_until = ${in_an_hour} WHERE i
 SELECT digest, in_bucket FROM present
 
 -- name: insert_copy
-INSERT INTO blobs (id, digest, size, complete, in_bucket, kept_until) VALUES (?, ?, ?, ?, ?, 0) ON CONFLICT DO NOTHING
+INSERT INTO blobs (id, digest, size, complete, in_bucket, kept_until) VALUES (?, ?, ?, ?, ?, 1) ON CONFLICT DO NOTHING
 
 -- name: insert_part
 INSERT INTO blob_parts (copy_id, place, checksum, part) VALUES (?, ?, ?, ?) ON CONFLICT DO NOTHING
@@ -26,7 +28,7 @@ UPDATE blobs SET complete = ?, kept_until = ${in_an_hour} WHERE id = ? AND kept_
 
 -- name: require
 -- From now on the row of the job protects the blob.
-${lock_present}, changed AS (UPDATE blobs SET kept_until = 0 WHERE id ${in SELECT id FROM free} AND kept_until > 0)
+${lock_present}, changed AS (UPDATE blobs SET kept_until = 1 WHERE id ${in SELECT id FROM free} AND kept_until > 1)
 SELECT digest, in_bucket FROM present
 
 -- name: protect_alone
@@ -34,7 +36,7 @@ SELECT digest, in_bucket FROM present
 UPDATE blobs SET kept_until = ${in_an_hour} WHERE digest ${anyOf} AND ${usable} RETURNING digest, in_bucket
 
 -- name: require_alone
-UPDATE blobs SET kept_until = 0 WHERE digest ${anyOf} AND ${usable} RETURNING digest, in_bucket
+UPDATE blobs SET kept_until = CASE WHEN kept_until = 0 THEN 0 ELSE 1 END WHERE digest ${anyOf} AND ${usable} RETURNING digest, in_bucket
 
 -- name: find_copy
 SELECT id FROM blobs WHERE digest = ? AND size = ? AND ${usable} LIMIT 1
@@ -50,8 +52,21 @@ LEFT JOIN blob_parts ON copy_id = id AND place = ?
   OR (SELECT 1 FROM blobs other WHERE digest = blobs.digest AND (complete, in_bucket, id) < (blobs.complete, blobs.in_bucket, blobs.id)
     AND ${usable} LIMIT 1) IS NOT NULL)))
 
+-- name: make_due
+UPDATE blobs SET kept_until = 1 WHERE digest ${anyOf} AND kept_until = 0
+
+-- name: due_blobs
+SELECT digest FROM blobs WHERE kept_until <> 0 AND kept_until < ? ORDER BY kept_until DESC LIMIT ?
+
+-- name: make_unused_due
+-- A new copy can make an older one needless.
+${make_due} AND ${unused}
+
+-- name: settle_copies
+UPDATE blobs SET kept_until = 0 WHERE digest ${anyOf} AND kept_until + 0 > 0 AND kept_until + 1000 < ${nowMillis} AND NOT ${unused}
+
 -- name: unused_copies
-SELECT id, size, in_bucket FROM blobs WHERE ${unused} LIMIT 10000
+SELECT id, size, in_bucket FROM blobs WHERE digest ${anyOf} AND ${unused}
 
 -- name: lock_copy
 SELECT 1 FROM blobs WHERE id = ? ${skipLocked}
@@ -64,7 +79,7 @@ UPDATE blobs SET kept_until = -1 WHERE id = ? AND complete = ?
 
 -- name: distrust_copy
 -- An object may only be missing until a restore is over, so its copy stays readable. The next writer makes a new one.
-UPDATE blobs SET complete = 2 WHERE id = ? AND complete = ?
+UPDATE blobs SET complete = 2, kept_until = CASE WHEN kept_until = 0 THEN 1 ELSE kept_until END WHERE id = ? AND complete = ?
 
 -- name: delete_parts
 DELETE FROM blob_parts WHERE copy_id = ? AND place < ?

@@ -22,10 +22,10 @@ class MonotonicClockTest {
   }
 
   @Test
-  void clockFollowsAStepOfTheWallClockSlowly() {
-    pass(Duration.ofSeconds(1), Duration.ofHours(-1));
+  void clockFollowsADriftOfTheWallClockSlowly() {
+    pass(Duration.ofSeconds(1), Duration.ofMillis(500));
     assertThat(clock.instant()).isEqualTo(CoordinationSamples.T0.plusMillis(999));
-    pass(Duration.ofSeconds(1), Duration.ofDays(400));
+    pass(Duration.ofSeconds(1), Duration.ofSeconds(2));
     assertThat(clock.instant()).isEqualTo(CoordinationSamples.T0.plusMillis(2_000));
   }
 
@@ -40,14 +40,14 @@ class MonotonicClockTest {
   }
 
   @Test
-  void clockCatchesUpAfterSleepButNeverGoesBack() {
+  void wallTimeFollowsASleepAndAStepBackWhileTheClockDoesNot() {
+    Instant awake = clock.instant().plusSeconds(1);
     pass(Duration.ofSeconds(1), Duration.ofHours(8));
-    clock.catchUp();
-    assertThat(clock.instant()).isEqualTo(wall.get());
-    Instant reached = clock.instant();
-    pass(Duration.ZERO, Duration.ofHours(-1));
-    clock.catchUp();
-    assertThat(clock.instant()).isEqualTo(reached);
+    assertThat(clock.wallTime()).isEqualTo(wall.get());
+    assertThat(clock.offset()).isEqualTo(Duration.ofHours(8).minusSeconds(1));
+    pass(Duration.ZERO, Duration.ofHours(-9));
+    assertThat(clock.wallTime()).isEqualTo(wall.get());
+    assertThat(clock.instant()).isEqualTo(awake);
   }
 
   @Test

@@ -27,4 +27,14 @@ class JobIdsTest {
       last = next;
     }
   }
+
+  @Test
+  void jobIdsContinueAfterAStoredOneAlthoughTheClockWasSetBack() {
+    JobId stored = JobId.of(peer(2), T0.plusSeconds(3_600).toEpochMilli(), 4_095, -1);
+    JobIds ids = new JobIds(peer(1), () -> T0, Randomised.ofSeed(7));
+
+    ids.continueAfter(stored);
+
+    assertThat(ids.next()).isGreaterThan(stored).isLessThan(ids.next());
+  }
 }

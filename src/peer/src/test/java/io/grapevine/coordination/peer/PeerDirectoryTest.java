@@ -132,7 +132,11 @@ class PeerDirectoryTest {
 
   private static PeerDirectory directory(int maxSize, Duration timeToLive) {
     return new PeerDirectory(
-        new PeerNames(peer(0), "me", new NoArchive()), peer(0), maxSize, timeToLive);
+        new PeerNames(peer(0), "me", new NoArchive()),
+        peer(0),
+        maxSize,
+        timeToLive,
+        () -> Duration.ZERO);
   }
 
   private static Announcement announcement(int number) {

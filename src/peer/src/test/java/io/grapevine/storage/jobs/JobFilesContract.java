@@ -205,15 +205,13 @@ abstract class JobFilesContract {
   }
 
   @Test
-  void evictionTakesPayloadsAndThenResultsOfTheLargestClientOldestFirst() {
-    run("bob", "oldest", DONE);
+  void payloadsAndResultsHaveSeparateLimitsAndTheLargestClientLosesItsOldestFirst() {
+    run("bob", "oldest", file("OLDEST"));
     run("ada", "a", file("A"));
     run("ada", "b", file("B"));
 
-    assertThat(retain(5, AFTER_THE_HOUR)).hasSize(5);
-    assertThat(retain(4, AFTER_THE_HOUR)).containsExactly("A", "B", "b", "oldest");
-    assertThat(retain(3, AFTER_THE_HOUR)).containsExactly("A", "B", "oldest");
-    assertThat(retain(2, AFTER_THE_HOUR)).containsExactly("B", "oldest");
+    assertThat(retain(3, AFTER_THE_HOUR)).hasSize(6);
+    assertThat(retain(2, AFTER_THE_HOUR)).containsExactly("B", "OLDEST", "b", "oldest");
   }
 
   @Test
@@ -251,13 +249,14 @@ abstract class JobFilesContract {
   }
 
   @Test
-  void deadJobsKeepTheirFilesForAnHourAndThenHaveALimitOfTheirOwn() {
+  void deadJobsKeepTheirFilesForAnHourAndThenLoseThemAfterTheResults() {
     JobId oldest = run("ada", "a", FAILURE);
     run("ada", "b", FAILURE);
     assertThat(retain(0, WITHIN_THE_HOUR)).containsExactly("a", "b");
     run("ada", "c", file("C"));
 
-    assertThat(retain(1, AFTER_THE_HOUR)).containsExactly("C", "b");
+    assertThat(retain(2, AFTER_THE_HOUR)).containsExactly("a", "b", "c");
+    assertThat(retain(1, AFTER_THE_HOUR)).containsExactly("b", "c");
     assertThatThrownBy(() -> retry(oldest)).hasMessageContaining("deleted to make room");
   }
 

@@ -23,6 +23,6 @@ public final class JobStores {
    */
   public static JobStoreConfig config(
       Duration keptFor, long maxKept, long maxKeptBytes, Duration lease) {
-    return new JobStoreConfig(keptFor, keptFor, maxKept, maxKeptBytes, lease, true);
+    return new JobStoreConfig(keptFor, keptFor, maxKept, maxKeptBytes, maxKeptBytes, lease, true);
   }
 }

@@ -23,9 +23,11 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
@@ -58,13 +60,14 @@ class PostgresBacklogTest {
   /** A count reads an index, and looks up one job of each lane. */
   private static final int PAGES_PER_COUNTED_JOB = 12;
 
-  /** A sweep looks up the job of each file, its ancestors, and what may hold it. */
-  private static final int PAGES_PER_SWEPT_FILE = 30;
-
   /** Half of the jobs share one file, and each of the others has its own. */
   private static final String FILES =
       """
-      INSERT INTO file_uses SELECT id, CASE WHEN due_at % 2 = 0 THEN id(7) ELSE id END, 'RESULT', client, 1, '', 1 FROM jobs;
+      INSERT INTO file_uses SELECT id, CASE WHEN due_at % 2 = 0 THEN id(7) ELSE id END, 'RESULT', client, 1, '', 1, 2, due_at, parent
+        FROM jobs;
+      INSERT INTO client_files SELECT DISTINCT digest, client, state, since, size FROM file_uses;
+      INSERT INTO changed_jobs SELECT id, 0 FROM jobs;
+      INSERT INTO changed_files SELECT digest, client, 0 FROM client_files;
       INSERT INTO blobs SELECT DISTINCT digest, digest, 1, 1, 0, 0 FROM file_uses;
       INSERT INTO blob_parts SELECT id, 0, 0, '' FROM blobs
       """;
@@ -170,7 +173,10 @@ class PostgresBacklogTest {
     for (String file :
         List.of("jobs.sql", "trees.sql", "files.sql", "/io/grapevine/storage/sql/blobs.sql")) {
       Statements all = new Statements(JobTables.class, file, Dialect.POSTGRESQL);
-      QueryPlansTest.names(file).forEach(name -> statements.put(name, all.get(name)));
+      for (String name : QueryPlansTest.names(file)) {
+        // Both jobs and copies of blobs are made due.
+        statements.put(statements.containsKey(name) ? name + "_copies" : name, all.get(name));
+      }
     }
   }
 
@@ -189,19 +195,21 @@ class PostgresBacklogTest {
         var connection = new SingleConnectionDataSource(url, true)) {
       sql.setDataSource(connection);
       sql.execute(SETUP);
-      List<Call> bounded =
-          calls().stream().filter(call -> !call.kind().matches("count|sweep")).toList();
-      calls().forEach(this::prepare);
+      List<Call> calls = new ArrayList<>(calls());
+      PolledList.all(database).forEach(list -> calls.add(callOf(list, shape)));
+      List<Call> bounded = calls().stream().filter(call -> !call.kind().equals("count")).toList();
+      calls.forEach(this::prepare);
       bounded.forEach(this::settlePlan);
       fill(shape);
 
       bounded.forEach(call -> check(call, shape + " with a plan for empty tables"));
 
-      calls().forEach(call -> measure(call, shape + " without statistics"));
+      calls.forEach(call -> measure(call, shape + " without statistics"));
       sql.execute(
           "VACUUM ANALYZE jobs, submissions, job_keys, unique_jobs, job_predecessors, job_links,"
-              + " job_arrivals, queues, fan_outs, children, file_uses, blobs, blob_parts");
-      calls().forEach(call -> measure(call, shape + " with statistics"));
+              + " job_arrivals, queues, fan_outs, children, file_uses, blobs, blob_parts,"
+              + " client_files, changed_jobs, changed_files");
+      calls.forEach(call -> measure(call, shape + " with statistics"));
 
       runJobOfAnotherClient(database);
       sql.execute("DROP SCHEMA grapevine CASCADE");
@@ -245,6 +253,25 @@ class PostgresBacklogTest {
         .results()
         .map(line -> new Call(line.group(1), line.group(2), line.group(3)))
         .toList();
+  }
+
+  private Call callOf(PolledList list, Shape shape) {
+    String name = "list_" + list.name();
+    statements.put(name, list.sql());
+    StringJoiner arguments = new StringJoiner("', '", " ('", "')").setEmptyValue("");
+    for (Object value : list.values()) {
+      arguments.add(
+          value instanceof byte[] id ? "\\x" + HexFormat.of().formatHex(id) : value.toString());
+    }
+    // These lists may pass all unfinished jobs, or all children or successors of one job.
+    boolean isFiltered =
+        switch (list.name()) {
+          case "retrying" -> !shape.columns.contains("outcome=");
+          case "own_running" -> shape == Shape.MANY_PARENTS;
+          case "successors" -> shape == Shape.ONE_PREDECESSOR;
+          default -> list.name().endsWith("_children") && shape.furtherRows.equals(TREE);
+        };
+    return new Call(isFiltered ? "count" : "read", name, arguments.toString());
   }
 
   private void prepare(Call call) {
@@ -307,9 +334,7 @@ class PostgresBacklogTest {
     if (call.kind().equals("count")) {
       return pages <= (long) PAGES_PER_COUNTED_JOB * JOBS;
     }
-    if (call.kind().equals("sweep")) {
-      return pages <= (long) PAGES_PER_SWEPT_FILE * JOBS;
-    }
+
     long ids = call.arguments().contains("ids(") ? 200 : 0;
     return rows <= MAX_ROWS && pages <= PAGES_PER_STATEMENT + PAGES_PER_ROW * Math.max(rows, ids);
   }

@@ -10,6 +10,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.job.JobId;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.storage.sql.Dialect;
+import io.grapevine.storage.sql.Statements;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.InvocationTargetException;
@@ -19,22 +21,30 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.RowMapperResultSetExtractor;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.test.util.ReflectionTestUtils;
+import org.sqlite.ProgressHandler;
+import org.sqlite.SQLiteConnection;
 
-/** No statement of the queue may become slower on SQLite because many jobs wait. */
+/** No statement may become slower on SQLite because many jobs wait or are kept. */
 @Tag("slow")
 class QueryPlansTest {
   private static final String BACKLOG =
@@ -45,11 +55,21 @@ class QueryPlansTest {
       SELECT CAST(printf('%016d', n) AS BLOB), 'ada', 'echo', 'QUEUED', n, 1, 'WORKER', 1, n, 1, n, 1, '' FROM numbers
       """;
 
+  /** Jobs with one status. Those that have ended have the given worker. */
+  private static final String KEPT =
+      """
+      INSERT INTO jobs (id, client, type, status, outcome, finished_at, worker, submitted_at, content_size, lane, due_at,
+        timeout, wake_at, version, history)
+      WITH RECURSIVE numbers(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < 20000)
+      SELECT unhex(printf('%016x%016x', 1, n)), 'ada', 'echo', ?1, nullif(?1, 'QUEUED'), iif(?1 = 'QUEUED', NULL, n),
+        iif(?1 = 'QUEUED', NULL, ?2), n, 1, 1, n, 1, n, 1, '' FROM numbers
+      """;
+
   /** Reads all rows of the table or of an index, or builds a temporary index of them. */
   private static final Pattern SCAN =
       Pattern.compile(
           "^SCAN"
-              + " (jobs|head|member|whole|successor|job_links|submissions|unique_jobs)\\b|AUTOMATIC");
+              + " (jobs|head|member|whole|successor|job_links|submissions|unique_jobs|job_keys|callbacks)\\b|AUTOMATIC");
 
   /** Reads all jobs that wait for the same reason. */
   private static final Pattern WHOLE_STATE = Pattern.compile("\\(waits_for.\\?\\)");
@@ -87,15 +107,22 @@ class QueryPlansTest {
           .noneMatch(SCAN.asPredicate().or(WHOLE_STATE.asPredicate()))
           .filteredOn(SORT.asPredicate())
           .hasSize(1);
-      // This one reads an index that has no waiting and no successful job.
-      statements.remove(tables.sql("count_dead"));
-      assertThat(plan(database, tables.sql("count_dead")))
-          .filteredOn(SCAN.asPredicate())
-          .containsExactly("SCAN jobs USING COVERING INDEX jobs_dead");
-      // This one reads an index that has no waiting job.
-      statements.remove(tables.sql("count_recent_ends"));
-      assertThat(plan(database, tables.sql("count_recent_ends")).getFirst())
-          .contains("COVERING INDEX jobs_finished");
+      // This one reads only the dead jobs.
+      assertThat(plan(database, tables.sql("count_dead")).getFirst())
+          .endsWith("INDEX jobs_listed (<expr>=?)");
+      // This one reads only the recent ends of each client.
+      assertThat(plan(database, tables.sql("count_recent_ends")))
+          .contains(
+              "SEARCH jobs USING COVERING INDEX jobs_finished (outcome=? AND client=? AND"
+                  + " finished_at>?)");
+      // This one continues where the previous portion has ended.
+      assertThat(plan(database, tables.sql("count_finished")))
+          .contains(
+              "SEARCH jobs USING COVERING INDEX jobs_finished"
+                  + " ((outcome,client,finished_at)>(?,?,?))");
+      // This one reads the last entry of an index.
+      statements.remove(tables.sql("highest_id"));
+      assertThat(plan(database, tables.sql("highest_id"))).noneMatch(SORT.asPredicate());
       // This one reads the first entries of an index that has only successes with large payloads.
       assertThat(plan(database, tables.sql("next_payloads")))
           .containsExactly("SEARCH jobs USING INDEX jobs_with_payload (outcome=?)");
@@ -112,20 +139,107 @@ class QueryPlansTest {
     }
   }
 
-  @Test
-  void statementOnFilesScansTheirUsesOnlyIfItIsPeriodicAndThenOnce() throws IOException {
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "files.sql",
+        "trees.sql",
+        "queues.sql",
+        "schedules.sql",
+        "/io/grapevine/storage/sql/blobs.sql"
+      })
+  void otherStatementScansNoTableThatGrowsWithTheJobs(String file) throws IOException {
+    Statements all = new Statements(JobTables.class, file, Dialect.SQLITE);
+    // These have few rows, or are read from their beginning up to a limit.
+    String small =
+        "given|json_each|CONSTANT|next|head|upward|uncounted|timed|ended|cancelled|found|queues|rewards|schedules|file_accounts|changed_jobs|changed_files|jobs"
+            + " USING INDEX jobs_cancelled_parents";
+    Pattern scan = Pattern.compile("^SCAN (?!(" + small + ")\\b)|AUTOMATIC");
     try (Database database = Database.open(DatabaseConfig.of(Database.MEMORY))) {
-      SqlJobFiles files = new SqlJobFiles(database, InstantSource.system());
-      for (String name : names("files.sql")) {
-        assertThat(plan(database, files.sql(name)))
-            .as(name)
-            .noneMatch(
-                Pattern.compile("^SCAN (jobs|top|child|callbacks|fan_outs)|AUTOMATIC")
-                    .asPredicate())
-            .filteredOn(Pattern.compile("^SCAN (file_uses|used)").asPredicate())
-            .hasSize(name.matches("any_use|spent_uses|accounts|next_to_evict") ? 1 : 0);
-      }
+      assertThat(names(file))
+          // Only PostgreSQL runs these two.
+          .filteredOn(name -> !name.matches("protect|require"))
+          .allSatisfy(
+              name ->
+                  assertThat(plan(database, all.get(name)))
+                      .as(name)
+                      .noneMatch(
+                          file.equals("files.sql")
+                              ? scan.asPredicate().or(SORT.asPredicate())
+                              : scan.asPredicate()));
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"SUCCEEDED", "FAILED", "QUEUED"})
+  void polledListReadsLittleMoreThanItsPage(String status) {
+    try (Database database = Database.open(DatabaseConfig.of(Database.MEMORY))) {
+      database.writer().submit(rows -> rows.execute(KEPT, status, SELF.toString())).join();
+
+      assertThat(PolledList.all(database))
+          // No index tells the retrying jobs from the other waiting ones.
+          .filteredOn(list -> !(list.name().equals("retrying") && status.equals("QUEUED")))
+          .allSatisfy(
+              list ->
+                  assertThat(instructions(database, list))
+                      .as("%s", plan(database, list.sql()))
+                      .isLessThan(10_000));
+    }
+  }
+
+  @Test
+  void largeStoreIsNotCountedAgainWhileIdleUntilAnHourHasPassed() {
+    try (Database database =
+        Database.open(
+            DatabaseConfig.of(StoreDump.url(directory)), real -> () -> recording(real.connect()))) {
+      database.writer().submit(rows -> rows.execute(KEPT, "FAILED", SELF.toString())).join();
+      recordReads(database);
+      AtomicReference<Instant> now = new AtomicReference<>(Instant.EPOCH.plusSeconds(1));
+      InstantSource clock = () -> requireNonNull(now.get());
+      JobTables tables = new JobTables(SELF, database, clock);
+      JobStoreConfig config =
+          JobStores.config(Duration.ofDays(1), 100_000, 1 << 20, CONFIG.lease());
+      Retention retention =
+          new Retention(
+              database, tables, new QueueCounts(tables, database.reads()), config, clock, _ -> {});
+      FileRetention files = new FileRetention(database, tables.files, config, clock);
+      retention.apply();
+      statements.clear();
+
+      now.set(clock.instant().plus(Duration.ofMinutes(59)));
+      retention.apply();
+      var _ = files.apply();
+      assertThat(statements)
+          .containsOnly(tables.files.sql("is_review_due"), tables.files.sql("accounts"));
+
+      now.set(clock.instant().plus(Duration.ofMinutes(2)));
+      retention.apply();
+      assertThat(statements).contains(tables.sql("count_finished"), tables.sql("count_keys"));
+    }
+  }
+
+  /** How many instructions of SQLite's virtual machine a list takes. */
+  private static long instructions(Database database, PolledList list) {
+    AtomicLong count = new AtomicLong();
+    ProgressHandler counter =
+        new ProgressHandler() {
+          @Override
+          protected int progress() {
+            count.addAndGet(100);
+            return 0;
+          }
+        };
+    database
+        .writer()
+        .submit(
+            rows -> {
+              Connection connection = rows.connection().unwrap(SQLiteConnection.class);
+              ProgressHandler.setHandler(connection, 100, counter);
+              var _ = rows.query(list.sql(), JobTables::id, list.values().toArray());
+              ProgressHandler.clearHandler(connection);
+            })
+        .join();
+    return count.get();
   }
 
   /** The names in a file of statements, except those of parts of statements. */
@@ -138,7 +252,7 @@ class QueryPlansTest {
           .filter(
               name ->
                   !name.matches(
-                      "readable|not_needed_by_retry|is_mine|uncounted_parents|select_ended|uses|files|in_an_hour|usable|lock_present|unused"))
+                      "version|readable|not_needed_by_retry|is_mine|uncounted_parents|select_ended|uses|in_an_hour|usable|lock_present|unused"))
           .toList();
     }
   }
@@ -149,6 +263,8 @@ class QueryPlansTest {
         store.admit(StoredJobs.inBatch(number, 1), null, null).join();
         store.append(StoredJobs.refused(number), null).join();
       }
+      assertThat(store.backend.callbacks().pending(Set.of(), Set.of(), 1)).isEmpty();
+      assertThat(store.backend.callbacks().pendingByClient()).isEmpty();
     }
     JobStoreConfig none = JobStores.config(CONFIG.keptFor(), 0, 0, CONFIG.lease());
     List<JobId> deleted = new ArrayList<>();

@@ -15,6 +15,7 @@ import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
+import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
@@ -166,6 +167,20 @@ class ReleasedStoreTest {
       Content result = store.result(PARENT_WITH_FILES).orElseThrow();
       assertThat(result.bytes().text().replace(LOGO, "LOGO"))
           .isEqualTo("LOGO one LOGO two credits");
+    }
+  }
+
+  @Test
+  void filesOfTheFirstSchemaAreCountedAndOnlyTheSpentOneIsDeleted() {
+    try (Database database = Database.open(DatabaseConfig.of(url));
+        SqlJobStore store = open(database)) {
+      var _ = store.backend.fileRetention.apply();
+
+      assertThat(List.of(LOGO, "one", LOGO + " one", "two", "credits"))
+          .filteredOn(text -> !database.blobs().contains(blob(text).digest(), text.length()))
+          .containsExactly("one");
+      assertThat(store.files().heldBytes("eve"))
+          .isEqualTo(2L * LOGO.length() + " one".length() + 2L * FileFolder.MIN_FILE_BYTES);
     }
   }
 

@@ -193,7 +193,8 @@ abstract class RetentionTest {
       store.admit(submitted(i), null, null).join();
       succeed(i);
     }
-    JobStoreConfig config = new JobStoreConfig(DAY, DAY.multipliedBy(30), 2, 1 << 20, LEASE, true);
+    JobStoreConfig config =
+        new JobStoreConfig(DAY, DAY.multipliedBy(30), 2, 1 << 20, null, LEASE, true);
 
     assertThat(apply(config)).containsExactly(job(3), job(4), job(5));
     assertThat(apply(config, after(DAY.multipliedBy(29)))).containsExactly(job(6), job(7));

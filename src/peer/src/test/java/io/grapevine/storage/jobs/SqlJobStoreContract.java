@@ -120,7 +120,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
 
     assertThat(first.delete(List.of(job(1)))).containsExactly(job(1));
     assertThat(first.logs().read(attempt, 0)).isEmpty();
-    open.blobs().deleteUnused(() -> true);
+    var _ = first.backend.fileRetention.apply();
     assertThatThrownBy(() -> stored.bytes().array()).hasMessageContaining("missing");
     assertThat(unnamed.bytes().array()).as("waits for its job").isEqualTo(large(3).bytes().array());
   }

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -93,6 +94,7 @@ class SqliteJobFilesTest extends JobFilesContract {
     run("ada", "a", file("A"));
     run("ada", "dead", FAILURE);
     leaveMebibytesFree(200);
+    ReflectionTestUtils.setField(database.folder(), "disk", (Supplier<DiskRoom>) database::room);
 
     assertThat(retain(PLENTY, AFTER_THE_HOUR)).containsExactly("A", "dead");
   }

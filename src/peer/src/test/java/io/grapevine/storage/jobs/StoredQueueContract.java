@@ -566,7 +566,7 @@ abstract class StoredQueueContract {
     JobTables tables = new JobTables(SELF, database, InstantSource.system());
     database.writer().submit(rows -> tables.delete(rows, List.of(job(number)))).join();
     Sweeps.unpinJobs(database.folder());
-    database.blobs().deleteUnused(() -> true);
+    var _ = store.backend.fileRetention.apply();
   }
 
   private int count(String table) {

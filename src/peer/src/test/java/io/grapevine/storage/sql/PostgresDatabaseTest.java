@@ -57,6 +57,33 @@ class PostgresDatabaseTest extends DatabaseContract {
     }
   }
 
+  @Test
+  void storeOfTheFirstSchemaKeepsItsUsedFileAndLosesItsUnusedOne() throws SQLException {
+    String url = url();
+    String all =
+        new Migrations(Dialect.POSTGRESQL, "old", Database.SCHEMA)
+            .script(List.of(Migrations.CORE), getClass().getClassLoader());
+    String first = all.substring(0, all.indexOf('\n', all.indexOf("VALUES ('storage', 1,")));
+    try (Connection old = DriverManager.getConnection(url);
+        Statement statement = old.createStatement()) {
+      statement.execute(
+          first
+              + """
+              INSERT INTO blobs VALUES (sha256('a'), sha256('a'), 1, 1, 0, 0), (sha256('bb'), sha256('bb'), 2, 1, 0, 0);
+              INSERT INTO file_uses VALUES ('0123456789abcdef', sha256('a'), 'RESULT', 'ada', 1, '', 1);
+              COMMIT
+              """);
+    }
+
+    try (Database migrated = Database.open(DatabaseConfig.of(url))) {
+      migrated.blobs().deleteUnused(() -> true);
+
+      assertThat(texts(migrated, "SELECT size FROM blobs")).containsExactly("1");
+      assertThat(texts(migrated, "SELECT client FROM file_uses WHERE review_at = 0"))
+          .containsExactly("ada");
+    }
+  }
+
   private static List<String> texts(Database store, String query) {
     return store.reads().sql(query).query((row, _) -> String.valueOf(row.getString(1))).list();
   }

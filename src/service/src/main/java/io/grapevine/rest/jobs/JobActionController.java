@@ -48,7 +48,7 @@ import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Retries, cancels and deletes jobs, singly or by a filter, and ends their delays. */
+/** Retries, cancels, releases and deletes jobs, singly or by a filter, and ends their delays. */
 @RestController
 @RequestMapping(path = JobController.PATH, produces = MediaType.APPLICATION_JSON_VALUE)
 final class JobActionController {
@@ -257,6 +257,26 @@ final class JobActionController {
     if (service.delete(List.of(id)).isEmpty()) {
       throw ProblemException.of(ProblemType.WRONG_STATE, CoordinationService.whyNotDeleted(job));
     }
+  }
+
+  @PostMapping("/{id}/release")
+  @Requires(AccessLevel.SUBMIT)
+  @Forwardable
+  @ResponseStatus(HttpStatus.NO_CONTENT)
+  void release(@PathVariable JobId id, Caller caller) {
+    Job job = find(id);
+    requireSubmitter(job, caller);
+    if (job.spec().parent() != null) {
+      throw ProblemException.of(
+          ProblemType.WRONG_STATE,
+          "The job is a child of %s. Release the root of its tree.".formatted(job.spec().parent()));
+    }
+    if (!job.status().isFinal()) {
+      throw ProblemException.of(
+          ProblemType.WRONG_STATE,
+          "The job is %s. Only a finished job can be released.".formatted(job.status()));
+    }
+    service.release(id);
   }
 
   @PostMapping("/delete")

@@ -1,8 +1,10 @@
 package io.grapevine.rest.jobs;
 
+import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.rest.ArgumentResolver;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.RestProperties;
@@ -20,11 +22,14 @@ import org.springframework.web.context.request.RequestContextHolder;
  */
 @Configuration(proxyBeanMethods = false)
 class SubmissionArguments {
+  private final CoordinationService service;
   private final JobReader store;
   private final FileFolder folder;
   private final String clientHeader;
 
-  SubmissionArguments(JobReader store, FileFolder folder, RestProperties properties) {
+  SubmissionArguments(
+      CoordinationService service, JobReader store, FileFolder folder, RestProperties properties) {
+    this.service = service;
     this.store = store;
     this.folder = folder;
     this.clientHeader = properties.clientHeader();
@@ -55,6 +60,12 @@ class SubmissionArguments {
   }
 
   private Upload upload(HttpServletRequest request) {
+    // This spares the client a long upload. The body has a little more than the payload.
+    long length = request.getContentLengthLong();
+    if (service.refusalOfSize(length - length / 100 - Bytes.MAX_PIECE).isPresent()) {
+      throw Submissions.refusal(
+          service.refusalOfSize(length).orElseThrow(), JobRequest.PENDING_PAYLOAD, "");
+    }
     String client = client(request);
     FileFolder.Scope scope =
         folder.openFor(Access.shareOf(request), () -> store.bytesStoredBy(client));

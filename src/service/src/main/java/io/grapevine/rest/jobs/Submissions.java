@@ -134,6 +134,8 @@ final class Submissions {
       case Submission.OutOfRange range ->
           ValidationErrors.invalidJob(
               pointer, List.of(new PayloadError("/" + range.field(), range.detail())));
+      case Submission.TooLarge(String detail) ->
+          ProblemException.of(ProblemType.CONTENT_TOO_LARGE, detail);
       case Submission.QueueFull full ->
           ProblemException.temporary(
               ProblemType.QUEUE_FULL,

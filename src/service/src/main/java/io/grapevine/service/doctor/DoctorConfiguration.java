@@ -67,6 +67,7 @@ public class DoctorConfiguration {
                     InstantSource.system())
                 : new BootstrapCheck(peer.host(), network.bootstrap()),
             new EndpointCheck(servers),
+            new FilesCheck(peer.backend()::fileUsage),
             new QueueCheck(peer.store().queue(), service),
             new MachineCheck(
                 peer.store()::health,

@@ -69,7 +69,8 @@ record MachineCheck(
       String message =
           String.format(Locale.ROOT, "%s has %.1f GB of free disk space.", data, free / 1e9);
       String advice =
-          "Free some space, or keep fewer jobs: grapevine.storage.kept-for and max-kept-size.";
+          "Free some space, or keep fewer jobs: grapevine.storage.kept-for, max-kept-size and"
+              + " max-results-size.";
       if (free < FULL_BYTES) {
         return Finding.error("disk", "The disk of %s is full.".formatted(data), advice);
       }

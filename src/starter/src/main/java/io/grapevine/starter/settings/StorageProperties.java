@@ -26,8 +26,10 @@ import org.springframework.util.unit.DataSize;
  * @param deadKeptFor how long jobs that have ended without success are kept
  * @param maxKept jobs that are kept after a success, and as many again without one; the oldest are
  *     removed first
- * @param maxKeptSize total size of each of these two groups, and as much again for the files of
- *     each
+ * @param maxKeptSize total size of each of these two groups, and as much again for the files in the
+ *     payloads of successes
+ * @param maxResultsSize total size of the files of results and of dead jobs; by default half of the
+ *     disk space that would be free without them, 20GB in PostgreSQL, and 1TB in a bucket
  */
 @ConfigurationProperties("grapevine.storage")
 public record StorageProperties(
@@ -40,7 +42,8 @@ public record StorageProperties(
     @Bounds(min = 1) @DefaultValue("30d") Duration keptFor,
     @Bounds(min = 1) @DefaultValue("30d") Duration deadKeptFor,
     @Bounds(min = 1) @DefaultValue("100000") long maxKept,
-    @Bounds(min = 1) @DefaultValue("2GB") DataSize maxKeptSize) {
+    @Bounds(min = 1) @DefaultValue("2GB") DataSize maxKeptSize,
+    @Bounds(min = 1) @Nullable DataSize maxResultsSize) {
 
   public static final String DEFAULT_FILE = "data/grapevine.db";
 
@@ -49,7 +52,14 @@ public record StorageProperties(
   }
 
   public JobStoreConfig toJobStore() {
-    return new JobStoreConfig(keptFor, deadKeptFor, maxKept, maxKeptSize.toBytes(), lease, true);
+    return new JobStoreConfig(
+        keptFor,
+        deadKeptFor,
+        maxKept,
+        maxKeptSize.toBytes(),
+        maxResultsSize == null ? null : maxResultsSize.toBytes(),
+        lease,
+        true);
   }
 
   /** Without the password. */

@@ -1,0 +1,353 @@
+package io.grapevine.storage.jobs;
+
+import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.job.JobId;
+import io.grapevine.job.data.Digest;
+import io.grapevine.storage.jobs.SqlJobFiles.Role;
+import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.StoreLock;
+import io.grapevine.storage.sql.WriteBatch;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.core.RowCallbackHandler;
+import org.springframework.jdbc.core.RowMapper;
+
+/**
+ * One transaction of {@link FileRetention}, which brings some states of files up to date, or evicts
+ * some files. Its cost does not depend on how many the store has.
+ *
+ * <p>Whether a file must stay follows from the rows of its jobs, but asking that of every file
+ * would read the whole store. So the answer is kept in three steps, like a materialized view: each
+ * row of {@code file_uses} has a {@link FileState}, {@code client_files} has the highest one for
+ * each file, and {@code file_accounts} has the sums. Each use also names the job and the time that
+ * can change its state.
+ *
+ * <p>For example, the payload of a waiting job is {@code HELD} and depends on that job. The
+ * transaction that fails the job adds it to {@code changed_jobs}. The next review finds the use by
+ * that, makes it {@code FRESH}, and notes the end of its hour, at which it becomes a {@code
+ * DEAD_PAYLOAD}.
+ *
+ * <p>Other transactions only insert such notes, and reviews take turns under {@link
+ * StoreLock#BLOBS}. So a review that has missed a change is always followed by one that sees its
+ * note.
+ */
+final class FileReview {
+  /** How long an upload without a job, a result, and each file of a dead job must stay. */
+  private static final long MIN_KEPT_NANOS = Duration.ofHours(1).toNanos();
+
+  /** A held use is reviewed after this time even without a note, as a repair. */
+  private static final long MAX_UNREVIEWED_NANOS = Duration.ofDays(1).toNanos();
+
+  /** The most rows that one statement reads. */
+  private static final int PORTION = 1_000;
+
+  private static final int EVICTIONS = 100;
+
+  private final WriteBatch batch;
+  private final Database database;
+  private final SqlJobFiles files;
+  private final long now;
+
+  /** The changes that are still to be sent, by the names of their statements. */
+  private final Map<String, List<@Nullable Object[]>> changes = new LinkedHashMap<>();
+
+  /** The files whose uses have changed. */
+  private final Set<FileKey> touched = new LinkedHashSet<>();
+
+  /** A file that has lost its last use, and the roots of the jobs that had it. */
+  record Eviction(FileState state, long size, Set<JobId> jobs) {}
+
+  private record FileKey(Digest digest, String client) {
+    static FileKey of(ResultSet row) throws SQLException {
+      return new FileKey(Columns.digest(row, "digest"), row.getString("client"));
+    }
+  }
+
+  /** A row of {@code client_files}. */
+  private record CountedFile(FileKey key, FileState state, long since, long size) {
+    static CountedFile of(ResultSet row, int number) throws SQLException {
+      long size = Math.max(FileFolder.MIN_FILE_BYTES, row.getLong("size"));
+      return new CountedFile(FileKey.of(row), FileState.of(row), row.getLong("since"), size);
+    }
+  }
+
+  /** The caller holds {@link StoreLock#BLOBS}. */
+  FileReview(WriteBatch batch, Database database, SqlJobFiles files, Instant now) {
+    this.batch = batch;
+    this.database = database;
+    this.files = files;
+    this.now = Columns.nanos(now);
+  }
+
+  // States
+
+  /** Reviews one portion of what has changed, and returns whether there may be more. */
+  boolean reviewChanges() throws SQLException {
+    List<Map.Entry<JobId, Long>> jobs =
+        batch.query(
+            files.sql("next_changed_jobs"),
+            (row, _) -> Map.entry(Columns.job(row, "job"), row.getLong("nonce")),
+            PORTION);
+    int dependent =
+        forEach(
+            "dependent_uses",
+            use ->
+                change(
+                    "make_use_due",
+                    use.getBytes("job"),
+                    use.getBytes("digest"),
+                    use.getString("role")),
+            database.dialect().anyOf(jobs.stream().map(Map.Entry::getKey).toList()),
+            PORTION);
+    send();
+    if (dependent == PORTION) {
+      // A reviewed use may depend on the same job again, so all are made due before the first
+      // review.
+      return true;
+    }
+    jobs.forEach(it -> change("delete_changed_job", Columns.id(it.getKey()), it.getValue()));
+    int due = forEach("due_uses", this::review, now, PORTION);
+    int deleted =
+        forEach(
+            "next_changed_files",
+            file -> {
+              touched.add(FileKey.of(file));
+              change(
+                  "delete_changed_file",
+                  file.getBytes("digest"),
+                  file.getString("client"),
+                  file.getLong("nonce"));
+            },
+            PORTION);
+    recount();
+    return jobs.size() == PORTION || due == PORTION || deleted == PORTION;
+  }
+
+  /**
+   * Gives a row of the query {@code uses} its state, or deletes it if it has served its purpose.
+   */
+  private void review(ResultSet use) throws SQLException {
+    long since = use.getLong("since");
+    if (roleOf(use) == Role.UPLOAD) {
+      if (since + MIN_KEPT_NANOS > now) {
+        setState(use, FileState.HELD, since + MIN_KEPT_NANOS, null);
+      } else {
+        delete(use);
+      }
+      return;
+    }
+    // This job takes the place of the file's upload, if there was one.
+    change(
+        "delete_use",
+        Columns.id(SqlJobFiles.uploadsOf(use.getString("client"))),
+        use.getBytes("digest"),
+        Role.UPLOAD.name(),
+        since);
+    long freshUntil = use.getLong("fresh_since") + MIN_KEPT_NANOS;
+    if (use.getBoolean("is_spent")) {
+      delete(use);
+    } else if (use.getBytes("needed_by") != null) {
+      setState(use, FileState.HELD, now + MAX_UNREVIEWED_NANOS, use.getBytes("needed_by"));
+    } else if (freshUntil > now) {
+      setState(use, FileState.FRESH, freshUntil, use.getBytes("root"));
+    } else {
+      setState(use, evictableState(use), null, use.getBytes("root"));
+    }
+  }
+
+  private static FileState evictableState(ResultSet use) throws SQLException {
+    boolean isOwnPayload =
+        roleOf(use) == Role.PAYLOAD && Arrays.equals(use.getBytes("job"), use.getBytes("root"));
+    if (isOwnPayload && !use.getBoolean("is_dead")) {
+      return FileState.SPENT_PAYLOAD;
+    }
+    if (use.getInt("released") == 1) {
+      return FileState.RELEASED;
+    }
+    return isOwnPayload ? FileState.DEAD_PAYLOAD : FileState.RESULT;
+  }
+
+  private static Role roleOf(ResultSet use) throws SQLException {
+    return Role.valueOf(use.getString("role"));
+  }
+
+  private void setState(
+      ResultSet use, FileState state, @Nullable Long reviewAt, byte @Nullable [] dependsOn)
+      throws SQLException {
+    touched.add(FileKey.of(use));
+    change(
+        "set_state",
+        state.column(),
+        reviewAt,
+        dependsOn,
+        use.getBytes("job"),
+        use.getBytes("digest"),
+        use.getString("role"));
+  }
+
+  private void delete(ResultSet use) throws SQLException {
+    touched.add(FileKey.of(use));
+    change(
+        "delete_use",
+        use.getBytes("job"),
+        use.getBytes("digest"),
+        use.getString("role"),
+        use.getLong("since"));
+  }
+
+  // Accounts
+
+  /** Brings the rows of the touched files and their accounts in line with their uses. */
+  private void recount() throws SQLException {
+    send();
+    if (touched.isEmpty()) {
+      return;
+    }
+    Map<FileKey, CountedFile> before = readTouched("counted_file");
+    Map<FileKey, CountedFile> after = readTouched("highest_use");
+    List<Digest> unused = new ArrayList<>();
+    for (FileKey key : touched) {
+      CountedFile file = after.get(key);
+      if (file == null) {
+        change("delete_file", key.digest().toBytes(), key.client());
+        unused.add(key.digest());
+      } else if (!file.equals(before.get(key))) {
+        change(
+            "put_file",
+            key.digest().toBytes(),
+            key.client(),
+            file.state().column(),
+            file.since(),
+            file.size());
+      }
+    }
+    Map<Map.Entry<String, FileState>, Long> growth = new HashMap<>();
+    before.forEach(
+        (key, it) -> growth.merge(Map.entry(key.client(), it.state()), -it.size(), Long::sum));
+    after.forEach(
+        (key, it) -> growth.merge(Map.entry(key.client(), it.state()), it.size(), Long::sum));
+    growth.forEach(
+        (account, bytes) -> {
+          change("add_to_account", account.getKey(), account.getValue().column(), bytes);
+          change("delete_empty_account", account.getKey(), account.getValue().column());
+        });
+    send();
+    database.blobs().mayBeUnused(batch, unused);
+  }
+
+  private Map<FileKey, CountedFile> readTouched(String query) throws SQLException {
+    List<@Nullable Object[]> keys = new ArrayList<>();
+    touched.forEach(it -> keys.add(new Object[] {it.digest().toBytes(), it.client()}));
+    return batch.queryAll(files.sql(query), CountedFile::of, keys).stream()
+        .collect(Collectors.toMap(CountedFile::key, it -> it));
+  }
+
+  // Eviction
+
+  /**
+   * Evicts one portion of the files in these states, unless they have no more than the target. It
+   * reads the accounts itself, so two requesters never both evict for the same surplus.
+   *
+   * @param target in bytes
+   * @param maxFileSize a larger file goes first, so that it takes no others with it
+   */
+  List<Eviction> evict(Set<FileState> states, long target, long maxFileSize) throws SQLException {
+    FileAccounts accounts =
+        new FileAccounts(batch.query(files.sql("accounts"), FileAccounts.Account::of));
+    long surplus = accounts.bytes(states) - target;
+    if (surplus <= 0) {
+      return List.of();
+    }
+    FileAccounts.Account loser = accounts.nextToLose(states);
+    List<CountedFile> candidates = new ArrayList<>();
+    for (FileState state : EnumSet.copyOf(states)) {
+      candidates.addAll(
+          batch.query(files.sql("oversized_file"), CountedFile::of, state.column(), maxFileSize));
+    }
+    if (candidates.isEmpty()) {
+      candidates =
+          batch.query(
+              files.sql("next_to_evict"),
+              CountedFile::of,
+              loser.state().column(),
+              loser.client(),
+              EVICTIONS);
+    }
+    // An account loses only a part of its bytes at a time, since another may be nearly as large.
+    List<Eviction> evicted = evict(candidates, Math.min(surplus, loser.bytes() / 16));
+    recount();
+    return evicted;
+  }
+
+  private List<Eviction> evict(List<CountedFile> candidates, long bytes) throws SQLException {
+    List<Eviction> evicted = new ArrayList<>();
+    long bytesLeft = bytes;
+    int rowsLeft = PORTION;
+    for (Iterator<CountedFile> each = candidates.iterator();
+        each.hasNext() && bytesLeft > 0 && rowsLeft > 0; ) {
+      CountedFile file = each.next();
+      byte[] digest = file.key().digest().toBytes();
+      Set<JobId> roots = new LinkedHashSet<>();
+      rowsLeft -=
+          forEach(
+              "evictable_uses",
+              use -> {
+                roots.add(Columns.job(use, "root"));
+                delete(use);
+              },
+              now - MIN_KEPT_NANOS,
+              digest,
+              file.key().client(),
+              rowsLeft);
+      batch.execute(files.sql("forbid_reuse"), database.dialect().anyOf(roots));
+      send();
+      // If a use is left because it is held, its review takes the file out of the candidates.
+      if (forEach("any_use_of_file", this::review, digest, file.key().client()) == 0
+          && !roots.isEmpty()) {
+        evicted.add(new Eviction(file.state(), file.size(), roots));
+      }
+      touched.add(file.key());
+      bytesLeft -= file.size();
+    }
+    return evicted;
+  }
+
+  // Statements
+
+  /** Passes each row of a query to a reader, and returns their number. */
+  private int forEach(String query, RowCallbackHandler reader, Object... values)
+      throws SQLException {
+    RowMapper<Boolean> mapper =
+        (row, _) -> {
+          reader.processRow(row);
+          return true;
+        };
+    return batch.query(files.sql(query), mapper, values).size();
+  }
+
+  private void change(String statement, @Nullable Object... values) {
+    changes.computeIfAbsent(statement, _ -> new ArrayList<>()).add(values);
+  }
+
+  private void send() throws SQLException {
+    for (var change : changes.entrySet()) {
+      batch.executeEach(files.sql(change.getKey()), change.getValue());
+    }
+    changes.clear();
+  }
+}

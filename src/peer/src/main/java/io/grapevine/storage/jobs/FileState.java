@@ -1,0 +1,45 @@
+package io.grapevine.storage.jobs;
+
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.Set;
+
+/**
+ * How much a stored file is still wanted, from least to most. The columns {@code state} have the
+ * ordinal, so the order must not change without a migration.
+ */
+enum FileState {
+  /** Its client has said that it is done with the job. */
+  RELEASED,
+  /** It is in the payload of a job that has succeeded. */
+  SPENT_PAYLOAD,
+  /** It is in a result, or belongs to a child of a dead tree. */
+  RESULT,
+  /** It is in the payload of a dead job, which cannot be retried without it. */
+  DEAD_PAYLOAD,
+  /** It must stay until its job has been over for an hour. */
+  FRESH,
+  /** It must stay for an unfinished job, a callback or a recent upload. */
+  HELD;
+
+  /** The files that count in their client's quota. */
+  static final Set<FileState> IN_QUOTA = Set.of(FRESH, HELD);
+
+  /** The files that no client is expected to come back for. */
+  static final Set<FileState> DISPOSABLE = Set.of(RELEASED, SPENT_PAYLOAD);
+
+  /** The files that count against the limit for results. */
+  static final Set<FileState> RESULTS = Set.of(RELEASED, RESULT, DEAD_PAYLOAD);
+
+  static final Set<FileState> EVICTABLE = Set.of(RELEASED, SPENT_PAYLOAD, RESULT, DEAD_PAYLOAD);
+
+  @SuppressWarnings("EnumOrdinal")
+  int column() {
+    return ordinal();
+  }
+
+  @SuppressWarnings("EnumOrdinal")
+  static FileState of(ResultSet row) throws SQLException {
+    return values()[row.getInt("state")];
+  }
+}

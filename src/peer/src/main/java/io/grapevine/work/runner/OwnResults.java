@@ -1,0 +1,112 @@
+package io.grapevine.work.runner;
+
+import io.grapevine.coordination.machine.DiskRoom;
+import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.coordination.machine.Reclaimer;
+import io.grapevine.coordination.machine.Reclaimer.Purpose;
+import io.grapevine.job.Content;
+import io.grapevine.job.JobId;
+import io.grapevine.job.WorkType;
+import io.grapevine.limits.BoundedMap;
+import java.util.Collections;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+
+/**
+ * Lets the jobs of a peer's own worker wait for room. Another worker keeps its result until the
+ * requester has room, but here a result takes that room as soon as the handler writes it. So the
+ * job has to wait before it starts, and the latest result of its type tells how much it will need.
+ *
+ * <p>That is only a guess, so a job waits only if finished jobs are going to free enough. A run
+ * that finds the disk full all the same is handed back, and its job gets more room. It may be
+ * writing without end, so it gets that only once, and holds up no other job. Thread-safe.
+ */
+final class OwnResults {
+  private static final int MAX_JOBS = 10_000;
+
+  private final FileFolder folder;
+  private final Map<WorkType, Long> latestSizes = new ConcurrentHashMap<>();
+
+  /** The bytes that each job gets which has found the disk full. */
+  private final Map<JobId, Long> needs = Collections.synchronizedMap(new BoundedMap<>(MAX_JOBS));
+
+  OwnResults(FileFolder folder) {
+    this.folder = folder;
+  }
+
+  /** Whether the jobs of this type should wait. Never blocks. */
+  boolean mustWait(WorkType type) {
+    Long size = latestSizes.get(type);
+    return size != null && fitsOnlyLater(size, folder.latestRoom());
+  }
+
+  private boolean fitsOnlyLater(long bytes, DiskRoom disk) {
+    long lacking =
+        bytes - disk.aboveReserve() - folder.reclaimer().evictableBytes(Purpose.ACCEPTED_JOB);
+    return lacking > 0 && lacking <= folder.reclaimer().expiringBytes();
+  }
+
+  /**
+   * Makes room for a run, and returns whether it may start. No result is evicted for a mere guess.
+   *
+   * @param runs the number of runs of this type, including the new one
+   */
+  boolean admit(JobId job, WorkType type, LongSupplier runs) {
+    Long need = needs.get(job);
+    if (need != null) {
+      DiskRoom disk = reclaim(need, Purpose.ACCEPTED_JOB);
+      return disk.aboveReserve() > 0 && !fitsOnlyLater(need, disk);
+    }
+    Long size = latestSizes.get(type);
+    if (size == null) {
+      return true;
+    }
+    long all = size * runs.getAsLong();
+    DiskRoom disk = reclaim(all, Purpose.UPLOAD);
+    return !fitsOnlyLater(size, disk) && !fitsOnlyLater(all, disk);
+  }
+
+  private DiskRoom reclaim(long bytes, Purpose purpose) {
+    DiskRoom disk = folder.room();
+    if (bytes <= disk.aboveReserve()) {
+      return disk;
+    }
+    folder.reclaimer().reclaim(disk.free() - disk.aboveReserve() + bytes, purpose);
+    return folder.room();
+  }
+
+  void succeeded(WorkType type, Content result) {
+    if (result.hasBlobs()) {
+      latestSizes.put(type, result.size());
+    } else {
+      latestSizes.remove(type);
+    }
+  }
+
+  /**
+   * Notes that a run has failed for lack of room. All disposable files give way to its job, and up
+   * to half of the others that can, until the room has doubled. Call it once the workspace is
+   * deleted.
+   *
+   * @param wasFull whether this disk was seen full. If not, only disposable files give way
+   * @return false if the job will get no more room, so that it has really failed
+   */
+  boolean ranOut(JobId job, boolean wasFull) {
+    Reclaimer store = folder.reclaimer();
+    DiskRoom disk = folder.room();
+    long disposable = store.evictableBytes(Purpose.UPLOAD);
+    long others = store.evictableBytes(Purpose.ACCEPTED_JOB) - disposable + store.expiringBytes();
+    // The margin keeps the demand within reach while the database grows.
+    long more =
+        Math.max(
+            disposable - disposable / 20,
+            wasFull ? Math.min(disk.free(), disposable + others / 2) : 0);
+    if (disk.aboveReserve() > 0 && (needs.containsKey(job) || more < disk.free() / 10)) {
+      needs.put(job, 0L);
+      return false;
+    }
+    needs.put(job, Math.max(1, disk.aboveReserve() + more));
+    return true;
+  }
+}

@@ -1,0 +1,121 @@
+package io.grapevine.work.runner;
+
+import static io.grapevine.testing.JobSamples.ECHO;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.grapevine.coordination.machine.FakeDisk;
+import io.grapevine.job.Content;
+import io.grapevine.job.WorkType;
+import io.grapevine.testing.JobSamples;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class OwnResultsTest {
+  private static final Content RESULT = JobSamples.files(JobSamples.blob(10_000));
+  private static final long SIZE = RESULT.size();
+
+  private final FakeDisk disk = new FakeDisk();
+  private final OwnResults results;
+
+  OwnResultsTest(@TempDir Path root) {
+    results = new OwnResults(disk.open(root));
+    results.succeeded(ECHO, RESULT);
+  }
+
+  @Test
+  void jobWaitsOnlyIfFinishedJobsWillFreeEnough() {
+    disk.expiring = SIZE - 1;
+    assertThat(admits(1)).isTrue();
+    disk.expiring = SIZE;
+    assertThat(admits(1)).isFalse();
+  }
+
+  @Test
+  void typeWaitsOnlyWhileItsLatestResultHadFiles() {
+    disk.expiring = SIZE;
+    await().until(() -> results.mustWait(ECHO));
+    assertThat(results.mustWait(new WorkType("other"))).isFalse();
+
+    results.succeeded(ECHO, JobSamples.content("small"));
+
+    assertThat(results.mustWait(ECHO)).isFalse();
+    assertThat(admits(1)).isTrue();
+  }
+
+  @Test
+  void concurrentRunsNeedRoomTogether() {
+    disk.room = 2 * SIZE;
+    disk.expiring = SIZE;
+    assertThat(admits(2)).isTrue();
+    assertThat(admits(3)).isFalse();
+  }
+
+  @Test
+  void guessEvictsReleasedFilesButNoResults() {
+    disk.released = SIZE;
+    disk.oldResults = SIZE;
+    assertThat(admits(1)).isTrue();
+    assertThat(admits(2)).isTrue();
+    assertThat(disk.released).isZero();
+    assertThat(disk.oldResults).isEqualTo(SIZE);
+  }
+
+  @Test
+  void runThatFilledTheDiskWaitsAndThenEvictsResults() {
+    disk.room = SIZE;
+    disk.expiring = 100 << 20;
+    assertThat(results.ranOut(JobSamples.job(1), true)).isTrue();
+    assertThat(admits(1)).isFalse();
+
+    disk.oldResults = disk.expiring;
+    disk.expiring = 0;
+
+    assertThat(admits(1)).isTrue();
+    assertThat(disk.room).isEqualTo(SIZE + (50 << 20));
+  }
+
+  @Test
+  void runThatHadAllTheRoomFails() {
+    disk.room = 1;
+    disk.expiring = SIZE;
+    assertThat(results.ranOut(JobSamples.job(1), true)).isFalse();
+    assertThat(admits(1)).isTrue();
+  }
+
+  @Test
+  void runWithinTheReserveWaitsEvenIfNothingExpires() {
+    disk.room = -1;
+    assertThat(results.ranOut(JobSamples.job(1), true)).isTrue();
+    assertThat(admits(1)).isFalse();
+    disk.room = 1;
+    assertThat(admits(1)).isTrue();
+  }
+
+  @Test
+  void jobThatWritesWithoutEndHoldsUpNoOtherAndGetsMoreRoomOnce() {
+    disk.room = SIZE;
+    disk.expiring = 100 << 20;
+    assertThat(results.ranOut(JobSamples.job(2), true)).isTrue();
+
+    assertThat(admits(1)).isTrue();
+    assertThat(results.ranOut(JobSamples.job(2), true)).isFalse();
+  }
+
+  @Test
+  void errorAloneEvictsOnlyDisposableFiles() {
+    disk.room = SIZE;
+    disk.released = 100 << 20;
+    disk.oldResults = 100 << 20;
+
+    assertThat(results.ranOut(JobSamples.job(1), false)).isTrue();
+    assertThat(admits(1)).isTrue();
+    assertThat(disk.released).isEqualTo(5 << 20);
+    assertThat(disk.oldResults).isEqualTo(100 << 20);
+  }
+
+  private boolean admits(long runs) {
+    return results.admit(JobSamples.job(1), ECHO, () -> runs);
+  }
+}
