@@ -31,7 +31,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} cannot write to its store"
-          description: It refuses new jobs with 503. /actuator/health/store says what to check.
+          description: It refuses new jobs with 503, or only those with files if its bucket is the cause. /actuator/health/store says what to check.
+      - alert: GrapevineBucketFails
+        expr: grapevine_bucket_failing > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use its bucket"
+          description: Jobs with files wait, and uploads get 503. /actuator/health/store names the bucket, and the log has the cause.
       - alert: GrapevineNoWorkers
         expr: sum by (instance, type) (rate(grapevine_jobs_finished_total{outcome="refused"}[5m])) > 0
         for: 5m

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from history.faults import DATABASE_FAULTS, ENDPOINT_FAULTS, PEER_FAULTS
+from history.faults import ALL_FAULTS
 from support import ROOT, namespaces
 from support.terminals import PYTHON
 
@@ -30,8 +30,9 @@ def pytest_addoption(parser):
     add("--seed", type=int, default=1, help="fixes the choices of clients and faults, but not their timing")
     add("--seconds", type=int, default=120, help="how long the clients submit jobs (default: %(default)s)")
     add("--slow", type=int, default=1, help="multiplies the time that peers get to start and to finish their jobs")
-    add("--faults", default=",".join(PEER_FAULTS + DATABASE_FAULTS + ENDPOINT_FAULTS), help="default: %(default)s")
+    add("--faults", default=",".join(ALL_FAULTS), help="default: %(default)s")
     add("--sqlite", action="store_true", help="give each requester a store of its own")
+    add("--bucket", action="store_true", help="keep files in a SeaweedFS that is slow, hangs and restarts")
     add("--spare-workers", action="store_true", help="never stop or freeze a worker")
     add("--pooler", choices=["session", "transaction"], help="put a PgBouncer in this mode before the database")
     add("--next", type=os.path.abspath, metavar="JAR", help="upgrade the peers to this jar, and roll them back")

@@ -57,6 +57,18 @@ tests:
       - {series: 'grapevine_store_writes_failed_total', values: '0 3x20'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="GrapevineStoreFails",alertstate="firing"})', eval_time: 9m, exp_samples: []}
+  - name: GrapevineBucketFails fires when an outage lasts
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_bucket_failing', values: '0 1x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineBucketFails",alertstate="firing"})', eval_time: 2m, exp_samples: [{value: 1}]}
+  - name: GrapevineBucketFails is silent when the bucket restarts
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_bucket_failing', values: '0 0 1 0'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineBucketFails",alertstate="firing"})', eval_time: 2m, exp_samples: []}
   - name: GrapevineNoWorkers fires when jobs are refused
     interval: 1m
     input_series:

@@ -6,6 +6,7 @@ import hmac
 import json
 import os
 import random
+import re
 import select
 import socket
 import sqlite3
@@ -14,9 +15,11 @@ from http.client import HTTPException
 from http.server import BaseHTTPRequestHandler
 
 from history import files
+from history.duplicates import DuplicateRace
 from support import http
 from support.peers import QUICK_START, Peer, as_arguments, free_address
 from support.postgres import Postgres
+from support.seaweedfs import BUCKET, JVM_CREDENTIALS, SeaweedFs
 from support.waiting import spawn, wait_for
 
 API_KEY = "history-" + "k" * 24
@@ -105,7 +108,7 @@ class Gate:
 
 
 class Link:
-    """A requester's TCP proxy to the database. It drops connections in the state "cut", and delays in "stall"."""
+    """A TCP proxy to the database or the bucket. It drops connections in the state "cut", and delays in "stall"."""
 
     def __init__(self, target):
         self.state = "open"
@@ -128,7 +131,26 @@ class Link:
                         time.sleep(0.1)
                     if self.state == "cut" or not (data := source.recv(65536)):
                         return
+                    self.delay(data)
                     (far if source is near else near).sendall(data)
+
+    def delay(self, data):
+        """Lets a subclass hold these bytes back."""
+
+
+class BucketLink(Link):
+    """Provokes the race of duplicate uploads. In the state "slow", it also delays all reads and writes at random."""
+
+    def __init__(self, target):
+        self.race = DuplicateRace()
+        super().__init__(target)
+
+    def delay(self, data):
+        if request := re.match(rb"(GET|PUT|DELETE) (/\S+)", data):
+            method, path = request.groups()
+            self.race.delay(method, path, data)
+            if self.state == "slow" and method != b"DELETE":
+                time.sleep(random.uniform(0.5, 3))
 
 
 class ClusterPeer(Peer):
@@ -167,7 +189,7 @@ class ClusterPeer(Peer):
 
 
 class Cluster:
-    """Starts the requesters r0 and r1, the workers w0 and w1, and their database. The ExitStack stops them."""
+    """Starts the requesters r0 and r1, the workers w0 and w1, and their storage. The ExitStack stops them."""
 
     def __init__(self, options, folder, recorder, cleanup):
         self.options = options
@@ -182,6 +204,10 @@ class Cluster:
             self.database = cleanup.enter_context(Postgres(folder, role="grapevine"))
             port = cleanup.enter_context(self.database.pooler(options.pooler)) if options.pooler else self.database.port
             self.links = {"r0": Link(port), "r1": Link(port)}
+        if options.bucket:
+            self.bucket = cleanup.enter_context(SeaweedFs(folder))
+            self.bucket.await_ready()
+            self.bucket_link = BucketLink(self.bucket.port)
         self.requesters = [self._requester("r0"), self._requester("r1")]
         self.workers = [self._worker("w0"), self._worker("w1")]
         self.peers = self.requesters + self.workers
@@ -192,11 +218,13 @@ class Cluster:
         settings = {"roles": "requester", "callbacks.allowed-networks": f"127.0.0.1/32:{self.endpoint.server_port}"}
         if not self.options.sqlite:
             settings |= self.database.peer_settings(self.links[name].port) | {"storage.lease": f"{LEASE}s"}
+        if self.options.bucket:
+            settings["storage.bucket"] = f"http://127.0.0.1:{self.bucket_link.port}/{BUCKET}/stores"
         return self._peer(name, settings)
 
     def _worker(self, name):
         settings = {"roles": "worker"}
-        for work_type in "work", "steered":
+        for work_type in ["work", "steered", "duplicate"] if self.options.bucket else ["work", "steered"]:
             settings[f"http.endpoints.{work_type}.url"] = f"http://127.0.0.1:{self.gates[name].port}/{name}"
             settings[f"http.endpoints.{work_type}.concurrency"] = "4"
         return self._peer(name, settings)
@@ -214,7 +242,9 @@ class Cluster:
             "access.keys.operator.key": ADMIN_KEY,
             "access.keys.operator.right": "admin",
         }
-        return ClusterPeer(self.folder / name, as_arguments(common | settings), ["-Xmx192m", *QUICK_START])
+        return ClusterPeer(
+            self.folder / name, as_arguments(common | settings), ["-Xmx192m", *QUICK_START, *JVM_CREDENTIALS]
+        )
 
     def await_ready(self, peers):
         return wait_for(lambda: all(peer.is_ready() for peer in peers), 120 * self.options.slow)
@@ -232,31 +262,41 @@ class Cluster:
         return [job for peer in self.one_for_each_store() for job in peer.jobs()]
 
     def age_files(self):
-        """Ends the hour for which a store keeps an upload, and PostgreSQL a copy whose job was never stored."""
+        """Ends the hour for which a store keeps an upload, and a copy whose job was never stored."""
         age_uploads = "UPDATE {}file_uses SET since = 0, review_at = 0 WHERE role = 'UPLOAD'"
+        age_copies = "UPDATE {}blobs SET kept_until = 1 WHERE kept_until > 1"
+        review_column = "SELECT 1 FROM information_schema.columns WHERE column_name = 'review_at'"
+        if not self.options.sqlite and not self.database.query(review_column):  # JAR names a build with the schema V1.
+            age_uploads = age_uploads.replace(", review_at = 0", "")
         for peer in self.one_for_each_store():
             if self.options.sqlite:
                 peer.stop()  # It holds the write lock.
-                self._query(peer, age_uploads)
+            self._query(peer, age_uploads)
+            self._query(peer, age_copies)
+            if self.options.sqlite:
                 peer.start()
-            else:
-                self._query(peer, age_uploads)
-                self._query(peer, "UPDATE {}blobs SET kept_until = 1 WHERE kept_until > 0")
         assert self.await_ready(self.requesters), "A requester is not ready. See its log."
 
     def blobs_in_folders(self):
         return [blob for peer in self.requesters for blob in peer.folder.glob("data/*/" + "[0-9a-f]" * 64)]
 
+    def blobs_in_bucket(self):
+        if not self.options.bucket:
+            return []
+        keys = self.bucket.keys("stores/")
+        assert keys, "The bucket lacks even the marker of a store."
+        return [key for key in keys if not key.endswith("/grapevine-store")]
+
     def stored_files(self):
-        """Describes the rows of files in the stores, and the blobs in the requesters' folders."""
-        tables = ["file_uses"] if self.options.sqlite else ["file_uses", "blobs", "blob_parts"]
+        """Describes the rows of files in the stores, and the blobs in the requesters' folders and in the bucket."""
+        tables = ["file_uses", "blobs", "blob_parts"]
         rows = [
             f"{count} rows of {table} at {peer.name}"
             for peer in self.one_for_each_store()
             for table in tables
             if (count := int(self._query(peer, "SELECT count(*) FROM {}" + table)))
         ]
-        return rows + self.blobs_in_folders()
+        return rows + self.blobs_in_folders() + self.blobs_in_bucket()
 
     def _query(self, requester, sql):
         """Runs a statement in which {} stands for the schema, and returns its only value, if any."""

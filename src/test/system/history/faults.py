@@ -1,5 +1,6 @@
-"""The faults. One of a peer, one of the database and one of an endpoint can be in effect at the same time."""
+"""The faults. A peer, the database, an endpoint and the bucket can each have one at the same time."""
 
+import itertools
 import random
 import signal
 import time
@@ -9,6 +10,8 @@ from history.cluster import LEASE
 PEER_FAULTS = ["kill", "term", "freeze", "hiccup"]
 DATABASE_FAULTS = ["restart", "cut", "stall"]
 ENDPOINT_FAULTS = ["unable"]
+BUCKET_FAULTS = ["slow", "hang", "crash"]
+ALL_FAULTS = PEER_FAULTS + DATABASE_FAULTS + ENDPOINT_FAULTS + BUCKET_FAULTS
 
 
 class Faults:
@@ -58,6 +61,33 @@ class Faults:
                 gate.is_open = False
                 self.over.wait(dice.uniform(2, 10))
                 gate.is_open = True
+
+    def inject_into_bucket(self):
+        """The bucket is slow before each outage, and the outages take turns, so that a minute has all of them."""
+        dice = random.Random(f"{self.options.seed} bucket")
+        first, second = dice.sample(["hang", "crash"], 2)
+        kinds = [kind for kind in ("slow", first, "slow", second) if kind in self.options.faults.split(",")]
+        link, server = self.cluster.bucket_link, self.cluster.bucket
+        for kind in itertools.cycle(kinds):
+            if self.over.is_set():
+                return
+            print(time.strftime("%T"), kind, "bucket", flush=True)
+            began = time.time()
+            match kind:
+                case "slow":
+                    link.state = "slow"
+                    self.over.wait(12)
+                case "hang":
+                    link.state = "stall"
+                    time.sleep(dice.choice([7, 23]))  # A requester gives a read up after 20 seconds.
+                case "crash":
+                    server.stop()
+                    server.start()
+                    server.await_ready()
+            link.state = "open"
+            self.recorder.record("fault", fault=kind, target="bucket", began=began)
+            if kind != "slow":
+                self.over.wait(3)
 
     def roll_out(self, jar):
         """Restarts one peer after the other with this jar, spread over half of the run."""

@@ -43,6 +43,8 @@ def run(options, cluster, recorder):
         threads.append(spawn(faults.inject, ENDPOINT_FAULTS))
         if not options.sqlite:
             threads.append(spawn(faults.inject, DATABASE_FAULTS))
+        if options.bucket:
+            threads.append(spawn(faults.inject_into_bucket))
         if options.next:
             faults.roll_out(options.next)
             faults.roll_out(JAR)

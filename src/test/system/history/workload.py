@@ -3,6 +3,7 @@
 Jobs of the type "work" combine the features of a job at random, and two schedules add more of them. Some end
 with a list of children, which may have children too, and some jobs and children carry files. The type "steered"
 exercises the rules of a queue: it has a rate limit, is paused now and then, and gets jobs with unique keys.
+With a bucket, jobs of the type "duplicate" bring the same new files to both requesters at once.
 """
 
 import base64
@@ -13,7 +14,7 @@ import random
 import time
 from urllib.parse import urlencode
 
-from history import files
+from history import duplicates, files
 from history.events import FINAL, seconds
 from support import http
 from support.waiting import spawn, wait_for
@@ -46,6 +47,8 @@ class Workload:
         queue = first.insist("PUT", "queues/steered", {"rateLimit": {"jobs": RATE, "per": f"{PERIOD}s"}})
         assert queue.get("rateLimit"), f"The rate limit was refused: {queue}"
         clients = [spawn(self._client, number) for number in range(CLIENTS)]
+        if self.options.bucket:
+            clients.append(spawn(self._duplicating_client))
         return [*clients, spawn(self._steered_client), spawn(self._operator)]
 
     def drain(self):
@@ -210,6 +213,24 @@ class Workload:
             key = dice.choice([{}, {"uniqueKey": "a"}, {"uniqueKey": "a"}, {"uniqueKey": "b", "delay": "2s"}])
             job = {"type": "steered", "payload": payload, **key}
             threads += [spawn(self._request, "steered", peer, "jobs", job) for peer in self.steered_requesters]
+        for thread in threads:
+            thread.join()
+
+    def _duplicating_client(self):
+        """Each requester stores its own copy of a file, and retention deletes the spare one within seconds.
+
+        These jobs have slots of their own, so that they are already reading by then.
+        """
+        threads = []
+        for size in duplicates.SIZES:
+            if self.over.wait(1.5):
+                break
+            same_files = {f"duplicate-{size}": None}
+            for peer in self.cluster.requesters:
+                name = f"{peer.name}.{size}"
+                payload = {"request": name, "seconds": 0, "failures": 0, "status": 200, "files": same_files}
+                job = {"type": "duplicate", "labels": {"request": name}, "payload": payload}
+                threads.append(spawn(self._send_job, peer, job, {}))
         for thread in threads:
             thread.join()
 

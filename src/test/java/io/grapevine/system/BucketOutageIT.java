@@ -29,6 +29,8 @@ import io.grapevine.testing.Deployment;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -131,7 +133,7 @@ class BucketOutageIT {
   @AfterEach
   void recover() {
     bucket.recover();
-    await().atMost(PATIENCE).until(store().files()::isAvailable);
+    await().atMost(PATIENCE).until(() -> store().files().outage().isEmpty());
   }
 
   @Test
@@ -152,6 +154,39 @@ class BucketOutageIT {
         bucket::hang,
         Duration.ofSeconds(80),
         type -> Stream.concat(withPayloads(type), withResults(type)));
+  }
+
+  @Test
+  void outageIsNamedEverywhereWhileThePeerStaysReady() {
+    WorkType remote = TYPES.getLast();
+    Queues queues = peers.bean(OWN, Queues.class);
+    queues.setPaused(remote, true);
+    List<JobId> jobs =
+        List.of(submit(remote, file(LARGE), json(0)), submit(remote, json(0), file(LARGE)));
+    Gauge failing = peers.bean(OWN, MeterRegistry.class).get("grapevine.bucket.failing").gauge();
+
+    bucket.refuse();
+    queues.setPaused(remote, false);
+
+    for (JobId job : jobs) {
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(
+              () ->
+                  assertThat(peers.get(OWN, "jobs/" + job, KEY).path("waitsFor").asString(""))
+                      .contains("waits for the bucket"));
+    }
+    assertThat(failing.value()).isOne();
+    assertThat(peers.get(OWN, "doctor", KEY).path("findings"))
+        .anySatisfy(it -> assertThat(it.toString()).contains("ERROR", bucket.url()));
+    assertThat(peers.send(to("/actuator/health/store")).body())
+        .contains("OUT_OF_SERVICE", bucket.url());
+    assertStatus(to("/actuator/health/readiness"), 200, 200);
+
+    recover();
+    assertThat(failing.value()).isZero();
+    assertStatus(to("/actuator/health/store"), 200, 200);
+    jobs.forEach(BucketOutageIT::assertSucceeds);
   }
 
   @Test
@@ -195,8 +230,9 @@ class BucketOutageIT {
   }
 
   private static void assertStatus(HttpRequest.Builder request, int lowest, int highest) {
-    assertThat(peers.send(request).statusCode())
-        .as("%s", request.build())
+    var response = peers.send(request);
+    assertThat(response.statusCode())
+        .as("%s: %.200s", request.build(), response.body())
         .isBetween(lowest, highest);
   }
 
@@ -235,11 +271,11 @@ class BucketOutageIT {
     outage.run();
     TYPES.forEach(type -> queues.setPaused(type, false));
 
-    await().atMost(PATIENCE).until(() -> !store().files().isAvailable());
+    await().atMost(PATIENCE).until(() -> store().files().outage().isPresent());
     await()
         .during(length)
         .atMost(length.plus(PATIENCE))
-        .until(() -> !store().files().isAvailable());
+        .until(() -> store().files().outage().isPresent());
     TYPES.forEach(type -> assertSucceeds(submit(type, json(0), json(0))));
     assertThat(jobs).allSatisfy(job -> assertThat(find(job).outcome()).isNull());
 

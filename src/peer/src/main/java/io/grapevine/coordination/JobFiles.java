@@ -22,9 +22,19 @@ public interface JobFiles {
   Set<Digest> keptBy(JobId job, List<Digest> digests);
 
   /**
-   * False while files can be neither stored nor read, because their bucket is down. Never waits.
+   * The bucket takes no files.
+   *
+   * @param detail for an operator, with the bucket's URL and what to check
+   * @param isReadable whether its files can still be read, as when it is only full
+   * @param mayBeOver whether calls are tried again, because a probe has passed
    */
-  boolean isAvailable();
+  record Outage(String detail, boolean isReadable, boolean mayBeOver) {}
+
+  /** Empty unless the store has a bucket that fails. Never waits. */
+  Optional<Outage> outage();
+
+  /** Whether a stored blob is known to be missing or damaged. In an outage, none is. */
+  boolean isLost(Digest digest, long size);
 
   /** Whether retention has taken any of these blobs from a job. */
   default boolean isAnyGone(JobId job, Stream<Blob> blobs) {

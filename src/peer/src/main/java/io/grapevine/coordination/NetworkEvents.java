@@ -2,6 +2,7 @@ package io.grapevine.coordination;
 
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.LogPiece;
+import io.grapevine.job.data.Digest;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.job.message.Offer;
 import io.grapevine.job.message.OutcomeEnvelope;
@@ -65,7 +66,12 @@ public interface NetworkEvents {
     return true;
   }
 
-  /** See {@link JobFiles#isAvailable}. */
+  /** See {@link JobFiles#isLost}. */
+  default boolean hasLostFile(Digest digest, long size) {
+    return false;
+  }
+
+  /** Whether there is no {@linkplain JobFiles#outage outage} of the bucket. */
   default boolean canStoreFiles() {
     return true;
   }

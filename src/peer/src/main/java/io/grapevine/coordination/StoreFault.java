@@ -8,6 +8,9 @@ public enum StoreFault {
   FAILING("The disk of this peer's store fails."),
   /** Writes neither succeed nor fail in time. */
   SLOW("The disk of this peer's store is too slow or does not answer."),
+  /** Files cannot be stored, while jobs without files go on. */
+  BUCKET("The bucket for this peer's files does not work at the moment."),
+
   /** Anything else, such as a database server that cannot be reached. */
   UNAVAILABLE("The store of this peer does not work at the moment.");
 

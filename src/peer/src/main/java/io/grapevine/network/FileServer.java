@@ -29,9 +29,10 @@ import java.util.Map;
 import java.util.SequencedMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,7 +50,7 @@ final class FileServer {
   /** A payload waits no longer for the transfer ahead of it, which may take an hour. */
   private static final Duration MAX_WAIT = Duration.ofSeconds(10);
 
-  private static final Duration WAIT_INTERVAL = Duration.ofMillis(50);
+  private static final Duration HEARTBEAT_INTERVAL = Duration.ofMillis(50);
   private static final int STREAMS_PER_PEER = 256;
   private static final SecureRandom RANDOM = new SecureRandom();
 
@@ -59,8 +60,22 @@ final class FileServer {
   /** The end of the latest transfer to each peer. */
   private final Map<PeerId, CountDownLatch> latestTransfers = new ConcurrentHashMap<>();
 
+  private final ScheduledThreadPoolExecutor timer =
+      new ScheduledThreadPoolExecutor(
+          1, Thread.ofPlatform().name("grapevine-file-heartbeats").daemon().factory());
+
+  private record Heartbeats(Future<?> task) implements AutoCloseable {
+    @Override
+    public void close() {
+      task.cancel(false);
+    }
+  }
+
   FileServer(NetworkContext context) {
     this.context = context;
+    // An idle timer has no thread, and so needs no closing.
+    timer.setKeepAliveTime(1, TimeUnit.SECONDS);
+    timer.allowCoreThreadTimeOut(true);
   }
 
   void start() {
@@ -77,16 +92,18 @@ final class FileServer {
   /**
    * Lets a peer fetch the blobs of a content, until the ticket is closed.
    *
-   * @param whileWaiting present for the payload of a held job. That waits for the transfer ahead of
-   *     it, which is needed sooner, and runs this now and then
+   * @param mayWait whether this is the payload of a held job. That waits for the transfer ahead of
+   *     it, which is needed sooner
+   * @param heartbeat runs now and then while a transfer waits for that, or for this peer's store
    * @param unreadable is told if this peer cannot read a blob during a transfer
    */
   Ticket share(
       PeerId peer,
       Content content,
-      @Nullable Runnable whileWaiting,
+      boolean mayWait,
+      Runnable heartbeat,
       Consumer<IOException> unreadable) {
-    Ticket ticket = new Ticket(peer, content, whileWaiting, unreadable);
+    Ticket ticket = new Ticket(peer, content, mayWait, heartbeat, unreadable);
     tickets.put(ticket.number, ticket);
     return ticket;
   }
@@ -127,11 +144,9 @@ final class FileServer {
     CountDownLatch own = new CountDownLatch(1);
     CountDownLatch ahead = latestTransfers.put(ticket.peer, own);
     try {
-      if (ahead != null && ticket.whileWaiting != null) {
-        for (long left = MAX_WAIT.dividedBy(WAIT_INTERVAL);
-            left > 0 && !ahead.await(WAIT_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
-            left--) {
-          ticket.whileWaiting.run();
+      if (ahead != null && ticket.mayWait) {
+        try (var _ = ticket.beating()) {
+          var _ = ahead.await(MAX_WAIT.toMillis(), TimeUnit.MILLISECONDS);
         }
       }
       for (Bytes blob : blobs) {
@@ -157,17 +172,20 @@ final class FileServer {
 
     private final PeerId peer;
     private final Content content;
-    private final @Nullable Runnable whileWaiting;
+    private final boolean mayWait;
+    private final Runnable heartbeat;
     private final Consumer<IOException> unreadable;
 
     private Ticket(
         PeerId peer,
         Content content,
-        @Nullable Runnable whileWaiting,
+        boolean mayWait,
+        Runnable heartbeat,
         Consumer<IOException> unreadable) {
       this.peer = peer;
       this.content = content;
-      this.whileWaiting = whileWaiting;
+      this.mayWait = mayWait;
+      this.heartbeat = heartbeat;
       this.unreadable = unreadable;
     }
 
@@ -180,7 +198,7 @@ final class FileServer {
           .name("grapevine-manifest")
           .start(
               () -> {
-                try {
+                try (var _ = beating()) {
                   send.accept(manifest());
                 } catch (UncheckedIOException failed) {
                   fail.accept(requireNonNull(failed.getCause()));
@@ -203,8 +221,17 @@ final class FileServer {
       return Bytes.wrap(PackedContent.pack(content, WorkStream.MAX_CONTENT));
     }
 
+    /**
+     * Sends heartbeats until the result is closed, so that a slow store is not taken for silence.
+     */
+    private Heartbeats beating() {
+      long interval = HEARTBEAT_INTERVAL.toMillis();
+      return new Heartbeats(
+          timer.scheduleWithFixedDelay(heartbeat, interval, interval, TimeUnit.MILLISECONDS));
+    }
+
     private byte[] read(Bytes blob, long position) throws IOException {
-      try {
+      try (var _ = beating()) {
         return blob.pieceAt(position);
       } catch (IOException failed) {
         unreadable.accept(failed);

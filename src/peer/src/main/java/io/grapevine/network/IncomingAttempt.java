@@ -279,6 +279,12 @@ final class IncomingAttempt implements WorkStream.Receiver {
     }
   }
 
+  void announceStop() {
+    if (confirmed && !hasSentResult) {
+      channel.send(new WorkMessage.Stopping());
+    }
+  }
+
   /** Sends the new lines of the log. On a slow link they wait, and the oldest may be dropped. */
   void sendLog() {
     LogTail tail = owner.logOf(assignment);
@@ -361,7 +367,7 @@ final class IncomingAttempt implements WorkStream.Receiver {
 
   private synchronized void share(WorkerEffect.SendResult done) {
     if (!isOver) {
-      ticket = owner.files.share(requester, done.result(), null, _ -> {});
+      ticket = owner.files.share(requester, done.result(), false, () -> {}, _ -> {});
       long number = ticket.number;
       ticket.pack(
           manifest -> send(done, number, manifest),

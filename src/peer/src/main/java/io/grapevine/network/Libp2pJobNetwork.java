@@ -153,6 +153,8 @@ public final class Libp2pJobNetwork implements JobNetwork {
           incoming.confirm(to, needsPayload);
       case WorkerEffect.DeclineAward(var to, var reason, var detail) ->
           incoming.with(to, attempt -> attempt.decline(reason, detail));
+      case WorkerEffect.AnnounceStop it ->
+          incoming.with(it.assignment(), IncomingAttempt::announceStop);
       case WorkerEffect.SendHeartbeat(var to, var progress) ->
           incoming.with(to, attempt -> attempt.sendHeartbeat(progress));
       case WorkerEffect.CheckAttempt(var attempt) ->

@@ -104,6 +104,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
   private long nextLogAt = System.nanoTime() - SPARE_LOG_PIECES * LogTail.SEND_INTERVAL.toNanos();
   private boolean lastReceived;
   private boolean hasCodeVersion;
+  private boolean isStopAnnounced;
 
   // Guarded by this: one thread opens the channel while another may end the attempt.
   private WorkStream.@Nullable Channel channel;
@@ -196,7 +197,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
       Runnable heartbeat = () -> channel().heartbeat(award.lease().dividedBy(LEASE_PARTS));
       ticket =
           owner.files.share(
-              award.worker(), content, award.mayWait() ? heartbeat : null, this::payloadUnreadable);
+              award.worker(), content, award.mayWait(), heartbeat, this::payloadUnreadable);
       long number = ticket.number;
       ticket.pack(
           manifest ->
@@ -292,6 +293,12 @@ final class OutgoingAttempt implements WorkStream.Receiver {
         if (!hasCodeVersion) {
           hasCodeVersion = true;
           report(new AttemptEvent.RunBegan(award.attempt(), version));
+        }
+      }
+      case WorkMessage.Stopping _ when confirmed -> {
+        if (!isStopAnnounced) {
+          isStopAnnounced = true;
+          report(new AttemptEvent.StopAnnounced(award.attempt()));
         }
       }
       case WorkMessage.Log(LogPiece piece) when confirmed -> receiveLog(piece);
@@ -486,14 +493,21 @@ final class OutgoingAttempt implements WorkStream.Receiver {
       fetched(content);
     }
 
+    /**
+     * A file of the payload may have vanished from the store, and then the worker's copy replaces
+     * it.
+     */
     @Override
     public boolean has(Digest digest, long size) {
-      return inPayload(digest, size).isPresent() || scope.holds(digest, size);
+      return scope.holds(digest, size)
+          || (inPayload(digest, size).isPresent() && !context.events().hasLostFile(digest, size));
     }
 
     @Override
     public Bytes open(Digest digest, long size) {
-      return inPayload(digest, size).orElseGet(() -> scope.open(digest, size));
+      return inPayload(digest, size)
+          .filter(_ -> !scope.holds(digest, size))
+          .orElseGet(() -> scope.open(digest, size));
     }
 
     private Optional<Bytes> inPayload(Digest digest, long size) {

@@ -1,6 +1,7 @@
 package io.grapevine.work;
 
 import io.grapevine.job.selection.Attributes;
+import io.grapevine.job.selection.Readiness;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RunningCode {
   /** The attribute with the version. */
-  public static final String VERSION = "code-version";
+  public static final String VERSION = Attributes.CODE_VERSION;
 
   /** The attribute that says why the latest reload has failed, so that older code runs. */
   public static final String RELOAD_FAILURE = "reload-failure";
@@ -48,5 +49,19 @@ public final class RunningCode {
     Map<String, String> all = new HashMap<>(reported);
     all.putAll(own.values());
     return all.size() > Attributes.MAX_COUNT ? own : Attributes.of(all);
+  }
+
+  /** Adds the version to the attributes of a bid, if they have room. */
+  public static Readiness addTo(Readiness ready, Attributes own) {
+    Map<String, String> all = new HashMap<>(ready.attributes().values());
+    version(own).ifPresent(it -> all.putIfAbsent(VERSION, it));
+    return all.size() + own.values().size() > Attributes.MAX_COUNT
+        ? ready
+        : new Readiness(
+            ready.obstacle(),
+            ready.isFault(),
+            Attributes.of(all),
+            ready.slots(),
+            ready.slotGroup());
   }
 }

@@ -17,6 +17,7 @@ import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.network.wire.WorkMessage;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -98,6 +99,15 @@ class FileAccessTest {
         .hasMessageContainingAll("InvalidResultReceived", "not the one that was announced");
     assertThat(SECRET.from(fixture.folder.of(job(2))).bytes().array())
         .isEqualTo(SECRET.bytes().array());
+  }
+
+  @Test
+  void resultBringsBackAFileOfThePayloadThatHasVanished() throws Exception {
+    Files.delete(fixture.folder.root().resolve(INPUT.digest().hex()));
+    fixture.events.areFilesLost = true;
+    fixture.deliver(stream, award, files(INPUT));
+    worker.serve(INPUT);
+    assertThat(readFiles(fixture.result(ATTEMPT))).containsExactly(INPUT);
   }
 
   @Test

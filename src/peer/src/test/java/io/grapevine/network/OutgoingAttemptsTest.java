@@ -263,6 +263,22 @@ class OutgoingAttemptsTest {
   }
 
   @Test
+  void announcedStopCountsOnlyOnceOnAChannel() throws Exception {
+    List<Part> awards = confirmed(1);
+
+    shared.send(each(awards, new WorkMessage.Stopping()), NOTHING);
+    shared.send(each(awards, new WorkMessage.Stopping()), NOTHING);
+    sendResults(awards, receipts(fixture.worker.host.keyPair(), awards));
+
+    AttemptEvent event = fixture.events.nextOfAttempt();
+    while (event instanceof AttemptEvent.HeartbeatReceived) {
+      event = fixture.events.nextOfAttempt();
+    }
+    assertThat(event).isEqualTo(new AttemptEvent.StopAnnounced(attempt(1)));
+    assertThat(fixture.result(attempt(1))).isEqualTo(PAYLOAD);
+  }
+
+  @Test
   void codeVersionCountsOnlyOnceOnAChannel() throws Exception {
     List<Part> awards = confirmed(1);
 

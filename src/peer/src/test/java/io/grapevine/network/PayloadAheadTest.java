@@ -6,6 +6,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.Content;
+import io.grapevine.job.data.Blob;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
@@ -13,8 +16,12 @@ import io.grapevine.testing.JobSamples;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The requester's end of an attempt whose payload does not wait for the worker's answer. */
 class PayloadAheadTest {
@@ -97,6 +104,42 @@ class PayloadAheadTest {
               return events.schedulerEvents.size() > 1;
             });
     assertThat(events.nextOfAttempt()).isEqualTo(new AttemptEvent.HeartbeatReceived(ATTEMPT, null));
+  }
+
+  /** A small file is read for the manifest, and a large one when the worker fetches it. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void slowReadOfThePayloadSendsHeartbeats(boolean isLarge) throws Exception {
+    Blob file = JobSamples.blob(isLarge ? 1 << 20 : 1_000);
+    CompletableFuture<Boolean> storeAnswers = new CompletableFuture<>();
+    Bytes.Source slow =
+        position -> {
+          if (!isLarge || position > 0) {
+            storeAnswers.join();
+          }
+          return file.bytes().pieceAt(position);
+        };
+    Content payload = JobSamples.files(new Blob(Bytes.of(slow, file.size()), file.digest()));
+    requester.lease = Duration.ofMillis(200);
+    requester.dial(ATTEMPT, payload);
+    RawWorkStream stream = requester.stream();
+    stream.read();
+    stream.send(new WorkMessage.Confirmation(false));
+
+    requester.sendPayload(ATTEMPT, payload);
+    try {
+      if (isLarge) {
+        long ticket = ((WorkMessage.Payload) stream.read()).ticket();
+        Thread.startVirtualThread(
+            new FutureTask<>(
+                () -> requester.worker.files.fetch(requester.network, ticket, file, 0)));
+      }
+      for (int heartbeat = 0; heartbeat < 3; heartbeat++) {
+        assertThat(stream.readFrame()).isEmpty();
+      }
+    } finally {
+      storeAnswers.complete(true);
+    }
   }
 
   @Test

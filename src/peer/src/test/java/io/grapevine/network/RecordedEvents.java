@@ -3,6 +3,7 @@ package io.grapevine.network;
 import io.grapevine.coordination.NetworkEvents;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.LogPiece;
+import io.grapevine.job.data.Digest;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.job.message.Offer;
 import io.grapevine.job.message.OutcomeEnvelope;
@@ -25,6 +26,8 @@ final class RecordedEvents implements NetworkEvents {
 
   final BlockingQueue<Object> gossip = new LinkedBlockingQueue<>();
   final BlockingQueue<LogPiece> logs = new LinkedBlockingQueue<>();
+
+  volatile boolean areFilesLost;
 
   /** Called on the stream's thread before an event of the scheduler is kept. */
   volatile Runnable onSchedulerEvent = () -> {};
@@ -50,6 +53,11 @@ final class RecordedEvents implements NetworkEvents {
   public boolean schedulerEvent(SchedulerEvent event) {
     onSchedulerEvent.run();
     return schedulerEvents.add(event);
+  }
+
+  @Override
+  public boolean hasLostFile(Digest digest, long size) {
+    return areFilesLost;
   }
 
   @Override

@@ -5,20 +5,24 @@ import static io.grapevine.simulation.SimulatedPeer.Defect.NO_ENCODER;
 import static io.grapevine.testing.JobSamples.ECHO;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.scheduler.SchedulerConfig;
+import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.queue.JobQueueLimits;
 import io.grapevine.simulation.SimulatedPeer.Defect;
 import io.grapevine.simulation.SimulatedPeer.Detection;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Randomised;
 import io.grapevine.testing.Settings;
+import io.grapevine.worker.WorkerEvent;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -28,8 +32,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Worlds whose only fault is a worker that fails every job at once. A healthy worker needs a second
- * for a job on average, and a slow one twenty.
+ * Worlds whose only fault is a worker that fails every job at once, never starts one, or is killed.
+ * A healthy worker needs a second for a job on average, and a slow one twenty.
  */
 @Tag("slow")
 class BrokenWorkerSimulationTest {
@@ -41,9 +45,7 @@ class BrokenWorkerSimulationTest {
   }
 
   private static void runAnyWorld(RandomGenerator random) {
-    // With little memory, jobs wait for their last attempt in the store.
-    JobQueueLimits small = new JobQueueLimits(4, 1_000, 4, 500);
-    Cluster cluster = new Cluster(random, random.nextInt(3) == 0 ? small : Settings.queue());
+    Cluster cluster = new Cluster(random, anyQueue(random));
     cluster.network.hasShortJobs = random.nextInt(3) == 0;
     Behaviour speed = random.nextInt(5) == 0 ? Behaviour.SLOW : Behaviour.HONEST;
     SimulatedPeer healthy = cluster.healthy(speed, 1 + random.nextInt(4));
@@ -133,6 +135,73 @@ class BrokenWorkerSimulationTest {
         });
   }
 
+  @Test
+  void workerThatBidsButNeverStartsHoldsUpNoLastAttempt() {
+    simulateMany(
+        cluster -> {
+          SimulatedPeer flaky = cluster.healthy(Behaviour.HONEST, cluster.upTo(4));
+          cluster.neverStarting();
+          flaky.defect = NO_ENCODER;
+          cluster.world.after(cluster.world.upTo(20_000), () -> flaky.defect = null);
+          cluster.run(cluster.upTo(5), 1 + cluster.upTo(2));
+        });
+  }
+
+  @Test
+  void brokenWorkerFailsNoBacklogWhileTheHealthyOneIsAway() {
+    simulateMany(
+        cluster -> {
+          cluster.kill(
+              cluster.healthy(Behaviour.HONEST, cluster.upTo(4)),
+              cluster.world.between(60_000, 600_000));
+          cluster.broken(NO_ENCODER, cluster.upTo(4));
+          cluster.run(2 + cluster.upTo(30), 3);
+          assertThat(cluster.failed()).isZero();
+        });
+  }
+
+  @Test
+  void badInputHoldsUpNoGoodJobBesideAWorkerThatNeverStarts() {
+    simulateMany(
+        cluster -> {
+          cluster.healthy(Behaviour.HONEST, cluster.upTo(4));
+          cluster.neverStarting();
+          int bad = cluster.upTo(20);
+          cluster.submit(bad, 3, Simulation::isPoison);
+          cluster.run(cluster.upTo(10), 3);
+          assertThat(cluster.failed()).isEqualTo(bad);
+        });
+  }
+
+  @Test
+  void workerThatIsKilledWhileItDrainsCostsNoAttempt() {
+    simulateMany(
+        cluster -> {
+          World world = cluster.world;
+          SimulatedPeer rented = cluster.healthy(Behaviour.SLOW, cluster.upTo(4));
+          if (world.chance(0.5)) {
+            cluster.add(Behaviour.SLOW, ECHO, 1);
+          }
+          Duration notice = world.upTo(20_000);
+          world.after(notice, () -> rented.tellWorker(new WorkerEvent.DrainRequested()));
+          world.after(
+              notice.plus(world.between(200, 5_000)),
+              () -> cluster.kill(rented, world.upTo(120_000)));
+          cluster.run(cluster.upTo(8), 1);
+          assertThat(cluster.failed()).isZero();
+        });
+  }
+
+  private static void simulateMany(Consumer<Cluster> scenario) {
+    Randomised.runs(WORLDS / 10)
+        .check(random -> scenario.accept(new Cluster(random, anyQueue(random))));
+  }
+
+  /** With little memory, jobs wait for their last attempt in the store. */
+  private static JobQueueLimits anyQueue(RandomGenerator random) {
+    return random.nextInt(3) == 0 ? new JobQueueLimits(4, 1_000, 4, 500) : Settings.queue();
+  }
+
   private static void simulate(Consumer<Cluster> scenario) {
     Randomised.runs(1 + WORLDS / 1_000)
         .check(random -> scenario.accept(new Cluster(random, Settings.queue())));
@@ -166,6 +235,27 @@ class BrokenWorkerSimulationTest {
       return peer;
     }
 
+    /** Adds a worker that bids, and then ignores, declines or defers each award. */
+    void neverStarting() {
+      if (upTo(3) == 1) {
+        add(Behaviour.MUTE, ECHO, upTo(4)).disableWorker(Duration.ofDays(1), Detection.AT_RUN);
+      } else {
+        add(Behaviour.HONEST, ECHO, upTo(4))
+            .disableWorker(
+                Duration.ofDays(1), world.chance(0.5) ? Detection.AT_AWARD : Detection.AT_RUN);
+      }
+    }
+
+    void kill(SimulatedPeer worker, Duration away) {
+      worker.crash(false);
+      requester.requester().handle(new SchedulerEvent.Disconnected(worker.id()));
+      world.after(away, worker::restart);
+    }
+
+    int upTo(int most) {
+      return 1 + world.random().nextInt(most);
+    }
+
     private SimulatedPeer add(Behaviour behaviour, WorkType type, int slots) {
       int number = network.peers().size() + 1;
       var store = new SimulatedStore(world, safety);
@@ -178,19 +268,25 @@ class BrokenWorkerSimulationTest {
       return peer;
     }
 
-    /** Submits jobs with good input, and returns the seconds until all have ended. */
-    int run(int jobs, int maxAttempts) {
+    void submit(int jobs, int maxAttempts, Predicate<JobId> isWanted) {
       var options =
           JobOptions.builder().timeout(Duration.ofDays(1)).maxAttempts(maxAttempts).build();
       Stream.generate(world::nextJob)
-          .filter(id -> !Simulation.isPoison(id))
+          .filter(isWanted)
           .limit(jobs)
           .map(id -> new JobSpec(id, ECHO, JobSamples.content("clip"), options, null, "ada"))
           .forEach(requester.requester()::submit);
+    }
+
+    /** Submits jobs with good input, and returns the seconds until all have ended. */
+    int run(int jobs, int maxAttempts) {
+      submit(jobs, maxAttempts, id -> !Simulation.isPoison(id));
+      WaitCheck waits = new WaitCheck(network, safety);
       int seconds = 0;
       while (safety.jobs().values().stream().anyMatch(job -> job.outcome == null)) {
         assertThat(++seconds).as("seconds until all jobs have ended").isLessThan(3_600);
         world.runFor(Duration.ofSeconds(1));
+        waits.secondPassed();
       }
       return seconds;
     }

@@ -46,6 +46,7 @@ final class Safety {
   private final Map<AttemptEnd, Integer> ends = new EnumMap<>(AttemptEnd.class);
 
   private final Set<Class<?>> seen = new LinkedHashSet<>();
+  private final Set<PeerId> failing = new LinkedHashSet<>();
   private long recovered;
 
   /** When each worker last had an attempt in every slot, by its own clock. */
@@ -206,6 +207,15 @@ final class Safety {
   /** How many attempts came to each end. */
   Map<AttemptEnd, Integer> ends() {
     return ends;
+  }
+
+  /** Whether a worker has failed or lost an attempt since its latest success. */
+  boolean isFailing(SimulatedPeer worker) {
+    return failing.contains(worker.id());
+  }
+
+  int runsAt(SimulatedPeer worker) {
+    return started.getOrDefault(worker.id(), Set.of()).size();
   }
 
   ObservedJob observed(JobId id) {
@@ -418,6 +428,12 @@ final class Safety {
             "a job spends an attempt only if its handler may have started",
             ended);
         ends.merge(ended.end(), 1, Integer::sum);
+        PeerId worker = watched.job.attempts().get(ended.attempt().number() - 1).worker();
+        switch (ended.end()) {
+          case SUCCEEDED -> failing.remove(worker);
+          case DECLINED, NOT_BEGUN, HANDED_BACK, CANCELLED, EXPIRED -> {}
+          default -> failing.add(worker);
+        }
         watched.mayHaveRunUnheard |=
             unanswered(watched.job) > 0
                 || watched.job.attempts().stream().anyMatch(this::isHeldAndLost);

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimulatedPeer {
   private final int number;
+  private final Behaviour behaviour;
   private final PeerId id;
   private final World world;
   private final Safety safety;
@@ -76,6 +77,7 @@ final class SimulatedPeer {
       Network network,
       Safety safety) {
     this.number = number;
+    this.behaviour = behaviour;
     this.id = JobSamples.peer(number);
     this.world = world;
     this.safety = safety;
@@ -146,6 +148,14 @@ final class SimulatedPeer {
 
   boolean isUnable(Detection step) {
     return world.now().isBefore(unableUntil) && detection.compareTo(step) <= 0;
+  }
+
+  /** Whether its worker would succeed at a job with good input. */
+  boolean isHealthy() {
+    return alive
+        && defect == null
+        && !isUnable(Detection.AT_RUN)
+        && (behaviour == Behaviour.HONEST || behaviour == Behaviour.SLOW);
   }
 
   Readiness readiness() {

@@ -5,12 +5,14 @@ import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.WaitReason;
 import io.grapevine.job.message.Offer;
 import io.grapevine.scheduler.Scheduler;
 import io.grapevine.scheduler.SchedulerConfig;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
+import io.grapevine.scheduler.queue.Lanes;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEvent;
 import java.time.Duration;
@@ -19,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.function.Function;
@@ -72,6 +75,13 @@ final class SimulatedRequester {
   /** Jobs without an outcome. */
   int unfinished() {
     return scheduler.load().unfinished();
+  }
+
+  /** What a job waits for, in memory or in the store. */
+  Optional<WaitReason> waitReason(JobSpec job) {
+    return scheduler
+        .waitReason(job.id(), peer.clock())
+        .or(() -> scheduler.waitReason(Lanes.of(job), peer.clock()));
   }
 
   void submit(JobSpec spec) {

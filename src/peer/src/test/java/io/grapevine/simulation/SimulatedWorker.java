@@ -136,6 +136,12 @@ final class SimulatedWorker {
       case WorkerEffect.StartRun start -> run(start);
       case WorkerEffect.StopRun stop -> stopped(stop.assignment());
       case WorkerEffect.CheckAttempt(Assignment assignment) -> check(assignment);
+      case WorkerEffect.AnnounceStop(Assignment assignment) -> {
+        WorkStream stream = streams.get(assignment);
+        if (network.announcesStops && stream != null && stream.confirmed) {
+          send(assignment, new AttemptEvent.StopAnnounced(assignment.attempt()));
+        }
+      }
       case WorkerEffect.SendHeartbeat heartbeat -> {
         if (behaviour != Behaviour.SILENT) {
           send(

@@ -15,8 +15,13 @@ import java.util.stream.Stream;
  */
 public interface StubJobFiles extends JobFiles {
   @Override
-  default boolean isAvailable() {
-    return true;
+  default Optional<Outage> outage() {
+    return Optional.empty();
+  }
+
+  @Override
+  default boolean isLost(Digest digest, long size) {
+    return false;
   }
 
   @Override

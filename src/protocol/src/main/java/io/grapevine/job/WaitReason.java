@@ -53,7 +53,7 @@ public record WaitReason(
     MISMATCH,
     /** Only one worker has failed the job, so its last attempt waits for another. */
     OTHER_WORKER,
-    /** The workers that are there keep failing, and one that does well has just left. */
+    /** The workers that are there keep failing, and one that does well has left. */
     QUARANTINE,
     /** Workers have hit a rate limit of a service that they call. The refusals give the details. */
     THROTTLED,
@@ -65,6 +65,9 @@ public record WaitReason(
     REQUESTER_FULL,
     /** The requester's disk has no room for the history of another attempt. */
     DISK_FULL,
+    /** The bucket with the files of the job cannot be read. */
+    BUCKET,
+
     /** Workers for the job are known, but only another requester knows how busy they are. */
     SLOT
   }

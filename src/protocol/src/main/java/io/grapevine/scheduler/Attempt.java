@@ -91,7 +91,11 @@ final class Attempt {
   /** How the connection was lost or the attempt ended, for people. */
   String detail = "";
 
+  /** Whether its worker has said that it is about to stop. */
+  boolean isStopAnnounced;
+
   @Nullable AttemptEnd end;
+  Instant endedAt = Instant.MAX;
 
   /** The failure that the worker reported. */
   @Nullable Failure failure;
@@ -132,11 +136,16 @@ final class Attempt {
 
   /** Whether it counts towards {@code maxAttempts}. A held job that is lost may never have run. */
   boolean isCharged() {
-    boolean isGone =
-        end == AttemptEnd.CONNECTION_LOST
-            || end == AttemptEnd.HEARTBEATS_MISSED
-            || end == AttemptEnd.DECLINED;
-    return startedAt != null && !(isHeld && isGone);
+    return startedAt != null && !(isHeld && isLoss(end));
+  }
+
+  /**
+   * Whether a started attempt that ends like this has lost its worker. A restarted one declines it.
+   */
+  static boolean isLoss(@Nullable AttemptEnd end) {
+    return end == AttemptEnd.CONNECTION_LOST
+        || end == AttemptEnd.HEARTBEATS_MISSED
+        || end == AttemptEnd.DECLINED;
   }
 
   /** Whether the worker may have the payload. */
@@ -183,7 +192,8 @@ final class Attempt {
   }
 
   /** Ends the attempt. If its work never began, it does not count towards {@code maxAttempts}. */
-  void ended(AttemptEnd how, String why) {
+  void ended(AttemptEnd how, String why, Instant at) {
+    endedAt = at;
     isOverdue = false;
     phase = Phase.OVER;
     end = how;

@@ -3,6 +3,7 @@ package io.grapevine.scheduler;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.libp2p.peer.PeerId;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -83,6 +84,20 @@ final class AttemptBudget {
     }
     List<PeerId> workers = charged().map(each -> each.worker).distinct().toList();
     return workers.size() == 1 ? Optional.of(workers.getFirst()) : Optional.empty();
+  }
+
+  /**
+   * Whether a worker has left the next start unmade at or before this time, for example by
+   * declining it.
+   */
+  boolean hasLeftUnstarted(PeerId worker, Instant time) {
+    return attempts.reversed().stream()
+        .takeWhile(each -> !each.isCharged())
+        .anyMatch(
+            each ->
+                each.worker.equals(worker)
+                    && each.startedAt == null
+                    && !each.endedAt.isAfter(time));
   }
 
   /** Whether another start would be allowed after the open attempt, even if that is unconfirmed. */

@@ -73,6 +73,9 @@ final class JobAttempts implements WaitingJob {
    */
   private static final Duration LAST_ATTEMPT_DELAY = Duration.ofSeconds(30);
 
+  /** How long a last attempt waits for a worker that bids, but does not start it. */
+  private static final Duration START_PATIENCE = Duration.ofMinutes(1);
+
   /** The time that a job is held counts towards its own timeout, which must leave room. */
   private static final Duration MIN_HELD_TIMEOUT = Duration.ofSeconds(5);
 
@@ -225,7 +228,7 @@ final class JobAttempts implements WaitingJob {
   /**
    * The other workers for which the last attempt is kept, if one worker has failed all earlier
    * ones. They may be busy, or have left a moment ago. One that does much worse is not worth the
-   * wait.
+   * wait, and neither is one that does not start the job within a minute.
    */
   List<KnownWorker> awaitedForLastAttempt(Instant at) {
     KnownWorker failed = attempts.onlyWorkerBeforeLastStart().map(registry::worker).orElse(null);
@@ -235,6 +238,9 @@ final class JobAttempts implements WaitingJob {
     return registry.workers().stream()
         .filter(it -> it != failed && it.wasAvailable(at) && suits(it))
         .filter(it -> !it.reliability().isOutlierBeside(failed.reliability().failureRate()))
+        .filter(it -> !registry.isInQuarantine(it, this::suits, at))
+        .filter(it -> !attempts.hasLeftUnstarted(it.id(), at.minus(START_PATIENCE)))
+        .filter(it -> !registry.throttle().nextAt(it.id()).isAfter(at.plus(START_PATIENCE)))
         .toList();
   }
 
@@ -343,6 +349,7 @@ final class JobAttempts implements WaitingJob {
       case AttemptEvent _ when isOver() || !attempt.isOpen() -> {}
       case AttemptEvent.AwardConfirmed _ -> confirmed(attempt);
       case AttemptEvent.RunBegan it -> attempt.codeVersion = it.codeVersion();
+      case AttemptEvent.StopAnnounced _ -> attempt.isStopAnnounced = true;
       case AttemptEvent.AwardDeclined it -> declined(attempt, it.reason(), it.detail());
       case AttemptEvent.DialFailed it ->
           detector.dialFailed(attempt, it.detail()).ifPresent(this::failOver);
@@ -761,8 +768,18 @@ final class JobAttempts implements WaitingJob {
     if (mayHaveStarted) {
       recordStart(attempt, false);
     }
-    end(attempt, end, detail);
-    switch (end) {
+    if (attempt.isStopAnnounced
+        && Attempt.isLoss(end)
+        && spec.options().delivery() != Delivery.AT_MOST_ONCE) {
+      end(
+          attempt,
+          AttemptEnd.HANDED_BACK,
+          "the worker was lost after it had announced its stop: " + detail);
+      writeAhead.abandon(attempt.id, end);
+    } else {
+      end(attempt, end, detail);
+    }
+    switch (Objects.requireNonNull(attempt.end)) {
       // These are no fault of the worker.
       case DECLINED, NOT_BEGUN, HANDED_BACK -> {}
       default -> registry.worker(attempt.worker).failed(spec.id(), end, detail, now());
@@ -866,7 +883,7 @@ final class JobAttempts implements WaitingJob {
   }
 
   private void end(Attempt attempt, AttemptEnd end, String detail) {
-    attempt.ended(end, detail);
+    attempt.ended(end, detail, now());
     registry.ended(attempt, now());
     writeAhead.record(
         new JobEvent.AttemptEnded(
@@ -967,9 +984,10 @@ final class JobAttempts implements WaitingJob {
    */
   private Attempt restore(JobEvent.AttemptEnded ended) {
     Attempt attempt = attempts.get(ended.attempt());
-    attempt.ended(ended.end(), ended.detail());
-    attempt.failure = ended.verdict();
     Instant at = min(ended.at(), now());
+    attempt.ended(ended.end(), ended.detail(), at);
+    attempt.failure = ended.verdict();
+
     if (attempt.failure != null) {
       backoff.failed(attempt.worker, attempt.failure, at, Duration.between(at, deadline));
     } else if (attempt.startedAt == null) {

@@ -57,6 +57,9 @@ final class KnownWorker {
   /** A worker that has left or paused is expected back for this long, as after a restart. */
   private static final Duration ABSENCE_GRACE = Duration.ofMinutes(1);
 
+  /** For this long, an absent worker that has succeeded still shows that the work can be done. */
+  private static final Duration PROOF_LIFETIME = Duration.ofDays(1);
+
   /**
    * A slot expires this much earlier here than at the worker, to leave time for the award to
    * travel.
@@ -189,6 +192,7 @@ final class KnownWorker {
     attributes = bid.attributes();
     bidAttributes = attributes;
     bidAt = now;
+    reliability.runs(attributes.find(Attributes.CODE_VERSION).orElse(""), now);
     maxPayloadSize = bid.maxPayloadSize();
     said = bid.runTime();
     int inUse = Objects.requireNonNullElse(bid.inUse(), running.size() - unsent.size());
@@ -244,6 +248,19 @@ final class KnownWorker {
   /** Whether less than a minute lies between its last sign of availability and this time. */
   boolean wasAvailable(Instant at) {
     return at.isBefore(availableAt.plus(ABSENCE_GRACE));
+  }
+
+  /**
+   * Whether the failures of another worker are compared with those of this one. One that has not
+   * succeeded yet proves little, and so counts only beside another such worker, and while it is
+   * around. An absent one stops counting once the other has succeeded without it. Otherwise each
+   * replaced pod would let some bad input stall its successor for a day.
+   */
+  boolean isBaselineFor(KnownWorker other, Instant at) {
+    return reliability.hasSucceeded()
+        ? at.isBefore(availableAt.plus(PROOF_LIFETIME))
+            && !other.reliability.hasSucceededSince(availableAt.plus(ABSENCE_GRACE))
+        : hasRun && wasAvailable(at) && !other.reliability.hasSucceeded();
   }
 
   Instant availableAt() {
@@ -390,8 +407,8 @@ final class KnownWorker {
   /**
    * A job succeeded. The stopwatch is absent for a result that came after its attempt had ended.
    */
-  void succeeded(@Nullable Stopwatch stopwatch) {
-    reliability.succeeded();
+  void succeeded(@Nullable Stopwatch stopwatch, Instant now) {
+    reliability.succeeded(now);
     if (stopwatch != null) {
       latest.addLast(stopwatch);
       while (latest.size()

@@ -245,14 +245,11 @@ final class Matching {
     List<KnownWorker> workers = new ArrayList<>(registry.workers());
     workers.removeIf(one -> !(one.isPresent(now) || one.hasRoom()) || !job.mayStartAt(one, now));
     workers.removeIf(one -> isDelayedUntil(registry.throttle().nextAt(one.id()), now));
-    if (workers.stream().anyMatch(one -> one.reliability().isSuspect())) {
-      double best = registry.bestFailureRate(job::suits, now);
-      workers.removeIf(
-          one ->
-              one.reliability().isOutlierBeside(best)
-                  && ((job.isLastRetry() && one.reliability().keepsFailing())
-                      || isDelayedUntil(one.reliability().nextTrialAt(), now)));
-    }
+    workers.removeIf(
+        one ->
+            registry.isInQuarantine(one, job::suits, now)
+                && ((job.isLastRetry() && !one.reliability().deservesLastAttempt())
+                    || isDelayedUntil(one.reliability().nextTrialAt(), now)));
     if (workers.stream()
         .anyMatch(one -> !job.hasTried(one.id()) && (one.free(now) > 0 || one.hasRoom()))) {
       workers.removeIf(one -> job.hasTried(one.id()));

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A worker in quarantine gets one <em>trial</em> job after each interval, like a half-open
  * circuit breaker. The interval begins at a second, and doubles with each failed trial. Any success
- * ends the quarantine.
+ * ends the quarantine. A new version of its code earns a trial at once.
  */
 final class Reliability {
   private static final int MIN_FAILURES = 3;
@@ -50,6 +50,13 @@ final class Reliability {
   /** One crash loses all attempts of a worker, so the losses within this time count as one. */
   private static final Duration ONE_CRASH = Duration.ofSeconds(10);
 
+  /** The least time between two trials that new versions of the code have earned. */
+  private static final Duration NEW_CODE_INTERVAL = Duration.ofMinutes(5);
+
+  private Instant succeededAt = Instant.MIN;
+  private String codeVersion = "";
+  private Instant nextNewCodeAt = Instant.MIN;
+  private boolean isCodeUntried;
   private long failuresInRow;
 
   /** The same failures, each with its weight. */
@@ -63,7 +70,34 @@ final class Reliability {
   private @Nullable JobId lastJob;
   private String lastError = "";
 
-  void succeeded() {
+  /** Notes the version of the code in the worker's latest bid. */
+  void runs(String version, Instant now) {
+    if (!isSuspect()) {
+      codeVersion = version;
+    } else if (!version.equals(codeVersion) && !now.isBefore(nextNewCodeAt)) {
+      codeVersion = version;
+      nextNewCodeAt = now.plus(NEW_CODE_INTERVAL);
+      isCodeUntried = true;
+      allowTrial();
+    }
+  }
+
+  boolean hasSucceeded() {
+    return hasSucceededSince(Instant.MIN);
+  }
+
+  boolean hasSucceededSince(Instant time) {
+    return succeededAt.isAfter(time);
+  }
+
+  /** Whether a trial may use up the last attempt of a job, because it has a fair chance. */
+  boolean deservesLastAttempt() {
+    return !keepsFailing() || (isCodeUntried && !isOnTrial);
+  }
+
+  void succeeded(Instant now) {
+    succeededAt = now;
+    isCodeUntried = false;
     failuresInRow = 0;
     weightInRow = 0;
     lostAt = Instant.MIN;
@@ -81,6 +115,7 @@ final class Reliability {
       nextTrialAt = now.plus(interval.delay());
     }
     isOnTrial = false;
+    isCodeUntried = false;
     boolean isLoss = end != AttemptEnd.WORK_FAILED;
     if (isLoss && now.isBefore(lostAt.plus(ONE_CRASH))) {
       return;

@@ -185,6 +185,9 @@ public sealed interface SchedulerEvent {
     /** The worker has begun the attempt with this version of its owner's code. */
     record RunBegan(AttemptId attempt, String codeVersion) implements AttemptEvent {}
 
+    /** The worker is about to stop, and may be killed before it has finished the attempt. */
+    record StopAnnounced(AttemptId attempt) implements AttemptEvent {}
+
     /** The worker declined the award. */
     record AwardDeclined(AttemptId attempt, DeclineReason reason, String detail)
         implements AttemptEvent {}

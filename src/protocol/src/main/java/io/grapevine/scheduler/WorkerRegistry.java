@@ -65,23 +65,16 @@ final class WorkerRegistry {
   }
 
   /**
-   * The lowest failure rate among the suitable workers that have had such a job and were available
-   * lately; 1 if there is none.
-   */
-  double bestFailureRate(Predicate<KnownWorker> isSuitable, Instant now) {
-    return workers().stream()
-        .filter(it -> it.hasRun() && it.wasAvailable(now) && isSuitable.test(it))
-        .mapToDouble(it -> it.reliability().failureRate())
-        .min()
-        .orElse(1);
-  }
-
-  /**
    * Whether a worker keeps failing beside a suitable one that does well; see {@link Reliability}.
    */
   boolean isInQuarantine(KnownWorker worker, Predicate<KnownWorker> isSuitable, Instant now) {
     return worker.reliability().isSuspect()
-        && worker.reliability().isOutlierBeside(bestFailureRate(isSuitable, now));
+        && workers().stream()
+            .anyMatch(
+                it ->
+                    it.isBaselineFor(worker, now)
+                        && worker.reliability().isOutlierBeside(it.reliability().failureRate())
+                        && isSuitable.test(it));
   }
 
   Throttle throttle() {
@@ -192,7 +185,7 @@ final class WorkerRegistry {
     Stopwatch stopwatch = worker.ended(attempt.token, attempt.slot, attempt.slotFor, now);
     // Work that fails often ends early, so its time says nothing of the worker.
     if (attempt.end == AttemptEnd.SUCCEEDED) {
-      worker.succeeded(stopwatch);
+      worker.succeeded(stopwatch, now);
       if (stopwatch != null) {
         learn(worker, stopwatch, now);
       }

@@ -198,6 +198,7 @@ public final class Worker {
   private void drain() {
     bidder.drain();
     held.giveAllBack();
+    open.keySet().forEach(it -> context.emit(new WorkerEffect.AnnounceStop(it)));
   }
 
   private Optional<OpenAttempt> find(Assignment assignment) {
@@ -267,6 +268,9 @@ public final class Worker {
     OpenAttempt attempt = open.get(award.assignment());
     if (attempt != null) {
       confirm(attempt, award);
+      if (context.isDraining) {
+        context.emit(new WorkerEffect.AnnounceStop(award.assignment()));
+      }
     }
     return attempt != null || results.answerAgain(award.assignment());
   }

@@ -61,6 +61,9 @@ public sealed interface WorkerEffect {
    */
   record CheckAttempt(Assignment assignment) implements ToRequester {}
 
+  /** Say that this worker drains, so that it costs the job no attempt if it is killed. */
+  record AnnounceStop(Assignment assignment) implements ToRequester {}
+
   /** Renew the lease, with the latest progress if the requester does not know it. */
   record SendHeartbeat(Assignment assignment, @Nullable Progress progress) implements ToRequester {}
 

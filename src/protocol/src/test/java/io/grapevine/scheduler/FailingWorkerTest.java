@@ -141,16 +141,107 @@ class FailingWorkerTest {
   }
 
   @Test
-  void quarantineEndsAMinuteAfterTheHealthyWorkerHasLeft() {
+  void quarantineEndsADayAfterTheHealthyWorkerHasLeft() {
     fixture.lose(healthyWorkerWithJob(SECOND));
+    fixture.run(Duration.ofDays(1).minusMinutes(10));
     fixture.worker(2, 1, SECOND).failing(REJECTED);
     submit(2, 50);
-    fixture.run(Duration.ofSeconds(55));
+    fixture.run(Duration.ofSeconds(595));
     assertThat(reason(50).cause()).isEqualTo(Cause.QUARANTINE);
 
     fixture.run(Duration.ofSeconds(10));
-
     assertThat(fixture.outcome(50)).isPresent();
+    assertThat(fixture.scheduler.quarantines()).isEmpty();
+  }
+
+  @Test
+  void quarantineIgnoresAnAbsentWorkerThatDoesNotSuitTheJob() {
+    Machine healthy = healthyWorkerWithJob(SECOND);
+    healthy.accepting(1);
+    fixture.run(LONG);
+    submit(2, 50);
+    fixture.run(SECOND);
+    fixture.lose(healthy);
+    fixture.worker(2, 1, SECOND).failing(REJECTED);
+    fixture.run(Duration.ofSeconds(20));
+    assertThat(fixture.outcome(50)).isPresent();
+  }
+
+  @Test
+  void replacedWorkerStopsCountingOnceItsSuccessorHasSucceeded() {
+    Machine replaced = healthyWorkerWithJob(SECOND);
+    fixture.run(Duration.ofSeconds(10));
+    fixture.lose(replaced);
+    fixture.run(Duration.ofMinutes(5));
+    Machine successor = fixture.worker(2, 1, SECOND);
+    submit(2, 2);
+    fixture.run(Duration.ofMinutes(1));
+    assertThat(fixture.succeeded()).isEqualTo(2);
+
+    successor.failing(REJECTED);
+    submit(3, 50);
+    fixture.run(Duration.ofSeconds(20));
+    assertThat(fixture.outcome(50)).isPresent();
+  }
+
+  @Test
+  void workerThatHasSucceededIsNotComparedWithOneThatHasNot() {
+    Machine proven = healthyWorkerWithJob(SECOND);
+    fixture.worker(2, 1, LONG);
+    fixture.disconnect(proven);
+    submit(2, 2);
+    fixture.run(Duration.ofSeconds(10));
+    assertThat(fixture.awards).endsWith("2 at 2");
+
+    fixture.reconnect(proven.failing(REJECTED));
+    submit(3, 50);
+    fixture.run(Duration.ofSeconds(20));
+    assertThat(fixture.outcome(50)).isPresent();
+    assertThat(fixture.scheduler.quarantines()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void lastAttemptWaitsAMinuteForAWorkerThatBidsButNeverStarts(boolean declines) {
+    Machine unwilling = fixture.worker(1, 1, SECOND);
+    if (declines) {
+      unwilling.declining();
+    } else {
+      unwilling.failing(Failure.transientFailure(FailureCode.DEFERRED, "not now"));
+    }
+    Machine flaky = fixture.worker(2, 1, SECOND).failing(BROKEN);
+    submit(1, 1);
+    fixture.run(Duration.ofSeconds(55));
+    assertThat(fixture.awardsByWorker()).containsEntry(2, 2L);
+
+    flaky.failing(null);
+    fixture.run(Duration.ofSeconds(25));
+    assertThat(fixture.succeeded()).isOne();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {3, 50})
+  void newCodeGetsATrialAtOnceEvenIfOnlyLastAttemptsAreLeft(int jobs) {
+    fixture.lose(healthyWorkerWithJob(SECOND));
+    Machine broken = fixture.worker(2, 1, SECOND).failing(BROKEN);
+    submit(2, jobs);
+    fixture.run(Duration.ofMinutes(10));
+    assertThat(fixture.scheduler.quarantines()).hasSize(1);
+
+    broken.failing(null).runCode("mended");
+    fixture.run(Duration.ofSeconds(70));
+    assertThat(fixture.succeeded()).isEqualTo(jobs);
+  }
+
+  @Test
+  void handingBackNeverCountsTowardsQuarantine() {
+    healthyWorkerWithJob(LONG);
+    fixture
+        .worker(2, 1, SECOND)
+        .failing(Failure.transientFailure(FailureCode.WORKER_STOPPING, "stopping"));
+    submit(2, 20);
+    fixture.run(Duration.ofSeconds(30));
+    assertThat(fixture.awardsByWorker().get(2)).isGreaterThan(15);
     assertThat(fixture.scheduler.quarantines()).isEmpty();
   }
 
@@ -163,7 +254,7 @@ class FailingWorkerTest {
   }
 
   private void submit(int first, int last) {
-    var options = JobSamples.OPTIONS.toBuilder().timeout(Duration.ofHours(1)).maxAttempts(3);
+    var options = JobSamples.OPTIONS.toBuilder().timeout(Duration.ofDays(2)).maxAttempts(3);
     for (int number = first; number <= last; number++) {
       fixture.submit(
           new JobSpec(job(number), ECHO, JobSamples.content("clip"), options.build(), null, "ada"));

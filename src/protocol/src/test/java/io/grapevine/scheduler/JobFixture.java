@@ -210,6 +210,10 @@ final class JobFixture {
     return send(new AttemptEvent.ConnectionLost(attempt(attempt), "reset"));
   }
 
+  JobFixture stopAnnounced(int attempt) {
+    return send(new AttemptEvent.StopAnnounced(attempt(attempt)));
+  }
+
   JobFixture cancel() {
     return step(() -> attempts.cancel("changed my mind"));
   }

@@ -204,7 +204,7 @@ class MatchingTest {
     worker(2, 2, Duration.ofSeconds(9));
     award(2);
     fail(1, 3);
-    registry.worker(peer(1)).succeeded(null);
+    registry.worker(peer(1)).succeeded(null, Instant.EPOCH);
     assertThat(choose(99)).contains(1);
   }
 

@@ -123,6 +123,7 @@ final class SchedulerFixture {
     private Attributes attributes = Attributes.NONE;
     private boolean isGone;
     private boolean isStalled;
+    private boolean isDeclining;
     private Supplier<@Nullable Failure> failure = () -> null;
 
     private Machine(int number, int slots, Duration runTime) {
@@ -144,6 +145,15 @@ final class SchedulerFixture {
     Machine withSchema(String version) {
       attributes = new Attributes(new TreeMap<>(Map.of(Failure.SCHEMA_ATTRIBUTE, version)));
       return this;
+    }
+
+    void runCode(String version) {
+      attributes = Attributes.of(Map.of(Attributes.CODE_VERSION, version));
+    }
+
+    /** The worker bids, and declines every award. */
+    void declining() {
+      isDeclining = true;
     }
 
     Machine biddingAfter(Duration time) {
@@ -431,7 +441,7 @@ final class SchedulerFixture {
           LATENCY,
           () ->
               news(new AttemptEvent.AwardDeclined(dial.attempt(), DeclineReason.NOT_ALLOWED, "")));
-    } else if (machine.used >= machine.slots && !dial.mayWait()) {
+    } else if (machine.isDeclining || (machine.used >= machine.slots && !dial.mayWait())) {
       later(
           LATENCY,
           () ->

@@ -124,7 +124,8 @@ class HeldJobsTest {
 
   @Test
   void drainGivesHeldJobsBackAndHoldsNoMore() {
-    assertThat(fixture.hold(2).payload(2, 1).drain().lines()).containsExactly(GIVEN_BACK);
+    assertThat(fixture.hold(2).payload(2, 1).drain().lines())
+        .containsExactly(GIVEN_BACK, "announce stop #1");
     assertThat(fixture.hold(3).lines()).singleElement().asString().startsWith("decline #3");
     assertThat(fixture.completed(1).lines()).containsExactly("result #1");
   }

@@ -369,6 +369,7 @@ final class WorkerFixture {
           "decline " + name(decline.assignment()) + " " + decline.reason();
       case WorkerEffect.StartRun start -> "start " + name(start.assignment());
       case WorkerEffect.StopRun stop -> "stop " + name(stop.assignment());
+      case WorkerEffect.AnnounceStop stop -> "announce stop " + name(stop.assignment());
       case WorkerEffect.CheckAttempt check -> "check " + name(check.assignment());
       case WorkerEffect.SendHeartbeat heartbeat ->
           "heartbeat " + name(heartbeat.assignment()) + percent(heartbeat);

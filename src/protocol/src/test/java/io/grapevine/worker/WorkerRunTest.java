@@ -214,6 +214,13 @@ class WorkerRunTest {
   }
 
   @Test
+  void drainingWorkerAnnouncesItsStopOnEachAttemptAndAgainOnANewChannel() {
+    WorkerFixture fixture = WorkerFixture.withSlots(2).offer(2).start(1).start(2).drain();
+    assertThat(fixture.lines()).containsExactly("announce stop #1", "announce stop #2");
+    assertThat(fixture.lost(1).award(1).lines()).endsWith("announce stop #1");
+  }
+
+  @Test
   void drainingWorkerForgetsWhoWaits() {
     WorkerFixture fixture = WorkerFixture.running().offer(OTHER, 1).drain();
     assertThat(fixture.completed(1).lines()).containsExactly("result #1");
@@ -234,12 +241,16 @@ class WorkerRunTest {
     WorkerFixture fixture = WorkerFixture.withSlots(2).offer(2).start(1).award(2).stop();
     assertThat(fixture.lines())
         .containsExactly(
-            "failure #1 WORKER_STOPPING", "stop #1", "failure #2 WORKER_STOPPING, not started");
+            "announce stop #1",
+            "announce stop #2",
+            "failure #1 WORKER_STOPPING",
+            "stop #1",
+            "failure #2 WORKER_STOPPING, not started");
     assertThat(fixture.worker.isDrained()).isTrue();
     assertThat(fixture.failed(1).effects()).isEmpty();
     assertThat(WorkerFixture.running().lost(1).stop().lines())
         .as("the requester is not connected")
-        .containsExactly("stop #1");
+        .containsExactly("announce stop #1", "stop #1");
   }
 
   // Robustness

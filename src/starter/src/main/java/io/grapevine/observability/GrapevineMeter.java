@@ -106,6 +106,7 @@ public enum GrapevineMeter {
   MACHINE_ATTEMPTS(COUNTER, "Attempts that succeeded or failed there", "machine", "outcome"),
   MACHINE_VERSIONS(
       GAUGE, "Workers with a version of Grapevine and of their code", "machine", "version", "code"),
+  BUCKET_FAILING(GAUGE, "1 while the bucket for files cannot be read or written, and otherwise 0"),
   FILES_STORED("bytes", GAUGE, "Files in the store, each counted once for each client", "store"),
   FILES_RESULTS(
       "bytes", GAUGE, "Files of results and of dead jobs that were not released", "store"),

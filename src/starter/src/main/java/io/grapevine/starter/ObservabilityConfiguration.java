@@ -147,7 +147,12 @@ class ObservabilityConfiguration {
         STORE_COMMITS.times(
             registry, writer, it -> it.stats().groups(), it -> it.stats().commitNanos());
         STORE_WRITES.counts(registry, writer, it -> it.stats().writes());
-        STORE_WRITES_FAILED.counts(registry, writer, it -> it.stats().failed());
+        STORE_WRITES_FAILED.counts(
+            registry,
+            persistence.database(),
+            it -> it.writer().stats().failed() + it.blobs().failedWrites());
+        GrapevineMeter.BUCKET_FAILING.gauge(
+            registry, () -> peer.store().files().outage().isPresent() ? 1 : 0);
         STORE_WRITES_WAITING.gauge(registry, () -> writer.stats().queued());
         var backend = peer.backend();
         String store = persistence.network().storeId();

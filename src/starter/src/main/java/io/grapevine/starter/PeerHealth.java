@@ -1,11 +1,13 @@
 package io.grapevine.starter;
 
+import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.coordination.machine.MonotonicClock;
 import io.grapevine.starter.settings.NetworkProperties;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 
@@ -44,9 +46,14 @@ public final class PeerHealth {
                     + " delete finished jobs.")
             .build();
       }
-      return store.works()
-          ? Health.up().build()
-          : Health.outOfService().withDetail("advice", store.detail()).build();
+      Optional<String> advice =
+          store.works()
+              ? peer.store().files().outage().map(JobFiles.Outage::detail)
+              : Optional.of(store.detail());
+      return advice
+          .map(it -> Health.outOfService().withDetail("advice", it))
+          .orElseGet(Health::up)
+          .build();
     };
   }
 

@@ -82,7 +82,7 @@ class BucketStartTest {
       bucket.recover();
       await()
           .atMost(TestApplications.PATIENCE)
-          .until(application.getBean(JobReader.class).files()::isAvailable);
+          .until(() -> application.getBean(JobReader.class).files().outage().isEmpty());
       assertThat(result(jobs, job)).isEqualTo(LARGE);
     }
   }

@@ -1,5 +1,6 @@
 package io.grapevine.coordination.peer;
 
+import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.NetworkEvents;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
@@ -7,6 +8,7 @@ import io.grapevine.coordination.monitoring.CoordinationListener.Dropped;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.LogPiece;
 import io.grapevine.job.Outcome;
+import io.grapevine.job.data.Digest;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.job.message.Offer;
 import io.grapevine.job.message.OutcomeEnvelope;
@@ -118,6 +120,11 @@ record NetworkReceiver(
 
   @Override
   public boolean canStoreFiles() {
-    return components.store().files().isAvailable();
+    return components.store().files().outage().map(JobFiles.Outage::mayBeOver).orElse(true);
+  }
+
+  @Override
+  public boolean hasLostFile(Digest digest, long size) {
+    return components.store().files().isLost(digest, size);
   }
 }

@@ -31,6 +31,7 @@ import io.grapevine.job.Version;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Blob;
+import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.job.selection.Load;
 import io.grapevine.job.selection.Readiness;
@@ -235,7 +236,12 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
         entry =
             admission.entry(spec.withPayload(components.store().keep(spec.id(), spec.payload())));
       } catch (StoreAccessException unwritable) {
-        return SchedulerDriver.unavailable(unwritable.fault());
+        return DamagedDataException.isCauseOf(unwritable)
+            ? new Submission.OutOfRange(
+                "payload",
+                "has a file that is damaged or missing in the store; submit the job with its bytes"
+                    + " again")
+            : SchedulerDriver.unavailable(unwritable.fault());
       }
     }
 
@@ -254,6 +260,10 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   @Override
   public Optional<WaitReason> waitReason(JobId id) {
+    if (store().files().outage().filter(it -> !it.isReadable()).isPresent()
+        && store().payload(id).filter(Content::hasBlobs).isPresent()) {
+      return Optional.of(new WaitReason(WaitReason.Cause.BUCKET, List.of(), List.of(), 1));
+    }
     if (components.store().isClaimed(id)) {
       return scheduler.waitReason(id);
     }

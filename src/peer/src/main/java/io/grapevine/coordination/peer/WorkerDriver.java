@@ -159,7 +159,12 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     Readiness readiness =
         runner.readiness(offer.type(), new Requirements(offer.requirements(), List.of()));
     withdrawIfUnable(offer.type());
-    handle(new WorkerEvent.OfferReceived(offer, sample.cpu(), sample.memory(), readiness));
+    handle(
+        new WorkerEvent.OfferReceived(
+            offer,
+            sample.cpu(),
+            sample.memory(),
+            RunningCode.addTo(readiness, config.attributes())));
   }
 
   void handle(WorkerEvent event) {

@@ -67,6 +67,7 @@ public final class WorkCodec {
     Part.Builder frame = Part.newBuilder().setChannel(channel);
     switch (message) {
       case WorkMessage.Award award -> frame.setAward(encode(award));
+      case WorkMessage.Stopping _ -> frame.getStoppingBuilder();
       case WorkMessage.Running(String version) -> frame.getRunningBuilder().setCodeVersion(version);
       case WorkMessage.Reset _ -> frame.setReset(Reset.getDefaultInstance());
       case WorkMessage.Confirmation(boolean hasPayload) ->
@@ -170,6 +171,7 @@ public final class WorkCodec {
                   frame.getRunning().getCodeVersion(),
                   Attributes.MAX_VALUE_LENGTH,
                   "code version"));
+      case STOPPING -> new WorkMessage.Stopping();
       case LOG -> decode(frame.getLog());
       case RESULT -> decode(frame.getResult());
       case FAILURE ->

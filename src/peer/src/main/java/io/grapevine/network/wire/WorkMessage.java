@@ -62,6 +62,9 @@ public sealed interface WorkMessage {
   /** From the worker: this version of its owner's code has begun the attempt. */
   record Running(String codeVersion) implements WorkMessage {}
 
+  /** The worker is about to stop. */
+  record Stopping() implements WorkMessage {}
+
   /** From the worker: the handler has made progress. */
   record Progressed(Progress progress) implements WorkMessage {}
 

@@ -138,9 +138,7 @@ final class FileReview {
     return jobs.size() == PORTION || due == PORTION || deleted == PORTION;
   }
 
-  /**
-   * Gives a row of the query {@code uses} its state, or deletes it if it has served its purpose.
-   */
+  /** Gives a use its state, or deletes it if it has served its purpose. */
   private void review(ResultSet use) throws SQLException {
     long since = use.getLong("since");
     if (roleOf(use) == Role.UPLOAD) {
@@ -341,12 +339,16 @@ final class FileReview {
   }
 
   private void change(String statement, @Nullable Object... values) {
-    changes.computeIfAbsent(statement, _ -> new ArrayList<>()).add(values);
+    rowsOf(statement).add(values);
+  }
+
+  private List<@Nullable Object[]> rowsOf(String statement) {
+    return changes.computeIfAbsent(statement, _ -> new ArrayList<>());
   }
 
   private void send() throws SQLException {
-    for (var change : changes.entrySet()) {
-      batch.executeEach(files.sql(change.getKey()), change.getValue());
+    for (String statement : changes.keySet()) {
+      batch.executeEach(files.sql(statement), rowsOf(statement));
     }
     changes.clear();
   }

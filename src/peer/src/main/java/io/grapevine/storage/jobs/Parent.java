@@ -614,7 +614,13 @@ final class Parent {
           joined.add(child.result().get());
         }
       }
-      return tables.files.keep(spec.id(), joined.finish(arguments));
+      Content all = joined.finish(arguments);
+      if (all.hasBlobs()) {
+        // The files of the children are in the store already.
+        tables.files.put(
+            spec.id(), all.files(), all.blobs().filter(it -> files.holds(it.digest(), it.size())));
+      }
+      return all.withBlobsIn(context.database().blobs());
     } catch (IllegalArgumentException tooMany) {
       throw new RefusedException("its results cannot be joined, because " + tooMany.getMessage());
     }

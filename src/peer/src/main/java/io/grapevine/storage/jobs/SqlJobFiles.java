@@ -105,12 +105,13 @@ final class SqlJobFiles implements JobFiles {
     }
   }
 
-  private static RuntimeException unstorable(Exception cause) {
+  private RuntimeException unstorable(Exception cause) {
     if (cause instanceof FileChangedException) {
       return new IllegalArgumentException(cause.getMessage(), cause);
     }
+    StoreFault outage = outage().isPresent() ? StoreFault.BUCKET : StoreFault.UNAVAILABLE;
     return new StoreAccessException(
-        cause instanceof DiskFullException ? StoreFault.FULL : StoreFault.UNAVAILABLE,
+        cause instanceof DiskFullException ? StoreFault.FULL : outage,
         "a file cannot be stored: " + cause.getMessage(),
         cause);
   }
@@ -238,8 +239,17 @@ final class SqlJobFiles implements JobFiles {
   }
 
   @Override
-  public boolean isAvailable() {
-    return blobs.isAvailable();
+  public Optional<Outage> outage() {
+    return blobs.outage();
+  }
+
+  @Override
+  public boolean isLost(Digest digest, long size) {
+    try {
+      return StoreFailures.read(() -> blobs.isLost(digest, size));
+    } catch (StoreAccessException _) {
+      return false;
+    }
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.grapevine.storage.sql;
 
+import io.grapevine.coordination.JobFiles;
 import io.grapevine.job.JobId;
 import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.DamagedDataException;
@@ -41,9 +42,14 @@ public interface BlobStore extends Blob.Source {
     put(job, Stream.of(list));
   }
 
-  /** False while a bucket is down. Never waits. */
-  default boolean isAvailable() {
-    return true;
+  /** See {@link JobFiles#outage}. */
+  default Optional<JobFiles.Outage> outage() {
+    return Optional.empty();
+  }
+
+  /** How many writes to a bucket have failed or were refused. */
+  default long failedWrites() {
+    return 0;
   }
 
   /**
@@ -57,7 +63,13 @@ public interface BlobStore extends Blob.Source {
    */
   void insert(WriteBatch batch, JobId job, Blob blob) throws SQLException, IOException;
 
+  /** Whether a blob is there, as far as that is known without asking a bucket. */
   boolean contains(Digest digest, long size);
+
+  /** See {@link JobFiles#isLost}. This also asks the bucket. */
+  default boolean isLost(Digest digest, long size) {
+    return !contains(digest, size);
+  }
 
   /**
    * Lets the next {@link #deleteUnused} look at blobs that have lost uses. The caller holds {@link

@@ -2,6 +2,7 @@ package io.grapevine.storage.sql;
 
 import static java.util.Objects.requireNonNullElse;
 
+import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.job.data.Blob;
@@ -18,12 +19,16 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -62,8 +67,23 @@ final class Bucket implements AutoCloseable {
   /** Changing this would make existing objects unreadable. */
   static final int PARTS_PER_OBJECT = 256;
 
-  /** A request takes tens of milliseconds, so a read fetches this many parts. */
-  private static final int PARTS_PER_READ = 32;
+  /** A request takes tens of milliseconds, so a read fetches up to this many parts. */
+  private static final int MAX_PARTS_PER_READ = 32;
+
+  /** On a slow link reads get shorter, so that each takes about this long and no reader starves. */
+  private static final Duration READ_TIME = Duration.ofSeconds(1);
+
+  /**
+   * With the reads, these stay below the 50 connections of the SDK, whose lack would look like an
+   * outage.
+   */
+  private static final int WRITES_AT_ONCE = 24;
+
+  /** A failure that no probe explains is reported for this long at most. */
+  private static final Duration MAX_UNEXPLAINED = Duration.ofMinutes(3);
+
+  /** The time between two probes of a bucket that works. */
+  private static final Duration IDLE_PROBE_INTERVAL = Duration.ofSeconds(10);
 
   private static final int RANGE_NOT_SATISFIABLE = 416;
   private static final int READS_AT_ONCE = 8;
@@ -88,6 +108,22 @@ final class Bucket implements AutoCloseable {
 
   private final Semaphore reads = new Semaphore(READS_AT_ONCE, true);
 
+  private final Semaphore writes = new Semaphore(WRITES_AT_ONCE, true);
+  private final LongAdder failedWrites = new LongAdder();
+
+  /** A power of two, so that windows are aligned and none crosses the end of an object. */
+  private volatile int partsPerRead = 4;
+
+  /**
+   * When a read or write of a file has last failed, by the health that this has left. A probe is
+   * tiny, and may pass although the bucket is nearly full or has lost a volume. So an entry stays
+   * until such a call succeeds, or a probe fails too.
+   */
+  private final Map<Health, Long> unexplained = new ConcurrentHashMap<>();
+
+  /** Only the thread of the probes uses this. */
+  private long probedAt = System.nanoTime();
+
   /** What was read ahead. Readers are never closed, so soft references free what one has left. */
   private final Map<Window, List<SqlBlobs.Part>> windows = new ConcurrentReferenceHashMap<>();
 
@@ -98,7 +134,11 @@ final class Bucket implements AutoCloseable {
     DOWN
   }
 
-  private record Window(Digest copy, int first) {}
+  private record Window(Digest copy, int first, int length) {
+    static Window around(Digest copy, int place, int length) {
+      return new Window(copy, place - place % length, length);
+    }
+  }
 
   /**
    * @param hasFiles tells whether the store has any files in a bucket
@@ -161,7 +201,7 @@ final class Bucket implements AutoCloseable {
       if (!hasWorked || !isOutage) {
         throw unusable(failed);
       }
-      var _ = outage(Health.DOWN, failed);
+      var _ = noteOutage(Health.DOWN, failed);
     }
     probes.start();
   }
@@ -196,27 +236,104 @@ final class Bucket implements AutoCloseable {
 
   private boolean exists(String key) {
     try {
-      client.getObjectAsBytes(it -> it.bucket(name).key(prefix + key));
+      client.getObjectAsBytes(it -> it.bucket(name).key(prefix + key).range("bytes=0-0"));
       return true;
     } catch (NoSuchKeyException _) {
       return false;
+    } catch (S3Exception refused) {
+      if (refused.statusCode() != RANGE_NOT_SATISFIABLE) {
+        throw refused;
+      }
+      return true; // The object is empty.
     }
   }
 
+  /**
+   * Whether all objects of a copy are there.
+   *
+   * @throws UncheckedIOException in an outage
+   */
+  boolean has(Digest copy, long size) {
+    try {
+      return reading(
+          () -> {
+            boolean exists =
+                IntStream.range(0, Math.ceilDiv(SqlBlobs.partsOf(size), PARTS_PER_OBJECT))
+                    .allMatch(object -> exists(copy.hex() + "." + object));
+            if (!exists) {
+              requireMarker();
+            }
+            return exists;
+          });
+    } catch (IOException outage) {
+      throw new UncheckedIOException(outage);
+    }
+  }
+
+  /** Makes a call when it is its turn. */
+  private <T> T reading(Supplier<T> call) throws IOException {
+    requireReadable();
+    reads.acquireUninterruptibly();
+    try {
+      requireReadable();
+      T answer = call.get();
+      unexplained.remove(Health.DOWN);
+      return answer;
+    } catch (SdkException failed) {
+      partsPerRead = 1;
+      noteUnexplained(Health.DOWN);
+      throw noteOutage(Health.DOWN, failed);
+    } finally {
+      reads.release();
+    }
+  }
+
+  /** It also tries a bucket that seems to work, so that an outage shows before a job meets it. */
   private void probe() {
-    if (!works()) {
+    if (works() && System.nanoTime() - probedAt > IDLE_PROBE_INTERVAL.toNanos()) {
+      probedAt = System.nanoTime();
+      try {
+        requireMarker();
+      } catch (SdkException failed) {
+        var _ = noteOutage(Health.DOWN, failed);
+      }
+    } else if (!works()) {
       try {
         health.set(exists(MARKER) ? Health.REFUSES_WRITES : Health.DOWN);
         check();
         health.set(Health.UP);
         LOG.info("The bucket {} works again", url);
       } catch (SdkException | DataAccessException stillDown) {
+        unexplained.clear();
         LOG.debug("The bucket {} is still down", url, stillDown);
       }
     }
   }
 
-  boolean works() {
+  Optional<JobFiles.Outage> outage() {
+    unexplained.values().removeIf(at -> System.nanoTime() - at > MAX_UNEXPLAINED.toNanos());
+    boolean isReadable = isReadable() && !unexplained.containsKey(Health.DOWN);
+    return works() && unexplained.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            new JobFiles.Outage(
+                "The bucket %s %s. Check its server, its room and the credentials. The log of this peer has the cause."
+                    .formatted(url, isReadable ? "takes no files" : "cannot be read"),
+                isReadable,
+                works()));
+  }
+
+  private void noteUnexplained(Health left) {
+    if (works() && !Thread.currentThread().isInterrupted()) {
+      unexplained.put(left, System.nanoTime());
+    }
+  }
+
+  long failedWrites() {
+    return failedWrites.sum();
+  }
+
+  private boolean works() {
     return health.get() == Health.UP;
   }
 
@@ -229,7 +346,6 @@ final class Bucket implements AutoCloseable {
    * buffered.
    */
   void write(Digest copy, Blob blob, int first) throws IOException {
-    requireWorking();
     int end = Math.min(first + PARTS_PER_OBJECT, SqlBlobs.partsOf(blob.size()));
     long start = (long) first * STORED_PART_SIZE;
     long length = Math.min((long) end * STORED_PART_SIZE, storedSize(blob.size())) - start;
@@ -245,16 +361,26 @@ final class Bucket implements AutoCloseable {
               }
             },
             length);
+    writes.acquireUninterruptibly();
     try {
+      requireWorking();
       client.putObject(
           it ->
               it.bucket(name)
                   .key(key(copy, first))
                   .overrideConfiguration(call -> call.apiCallTimeout(WRITE_LIMIT)),
           RequestBody.fromContentProvider(object::stream, length, "application/octet-stream"));
+      unexplained.remove(Health.REFUSES_WRITES);
     } catch (SdkException | UncheckedIOException failed) {
-      throw Objects.requireNonNullElseGet(
-          unreadable.get(), () -> outage(Health.REFUSES_WRITES, failed));
+      IOException own = unreadable.get();
+      if (own != null) {
+        throw own;
+      }
+      failedWrites.increment();
+      noteUnexplained(Health.REFUSES_WRITES);
+      throw noteOutage(Health.REFUSES_WRITES, failed);
+    } finally {
+      writes.release();
     }
   }
 
@@ -278,20 +404,35 @@ final class Bucket implements AutoCloseable {
   SqlBlobs.Part read(Digest copy, long size, int place) throws IOException {
     // Callers try the first byte before they begin, so a leftover window must not hide an outage.
     requireReadable();
-    Window window = new Window(copy, place - place % PARTS_PER_READ);
-    List<SqlBlobs.Part> parts = windows.get(window);
-    if (parts == null) {
-      reads.acquireUninterruptibly();
-      try {
-        requireReadable();
-        parts = fetch(window, size);
-      } catch (SdkException failed) {
-        throw outage(Health.DOWN, failed);
-      } finally {
-        reads.release();
+    for (int length = MAX_PARTS_PER_READ; length > 0; length /= 2) {
+      Window window = Window.around(copy, place, length);
+      List<SqlBlobs.Part> parts = windows.get(window);
+      if (parts != null) {
+        return partOf(window, parts, place);
       }
-      windows.put(window, parts);
     }
+    return reading(
+        () -> {
+          // The window is as long as it can be without beginning before this part.
+          Window window = Window.around(copy, place, Integer.lowestOneBit(place | partsPerRead));
+          long begin = System.nanoTime();
+          List<SqlBlobs.Part> parts = fetch(window, size);
+          adaptReads(System.nanoTime() - begin);
+          windows.put(window, parts);
+          return partOf(window, parts, place);
+        });
+  }
+
+  private void adaptReads(long tookNanos) {
+    int parts = partsPerRead;
+    if (tookNanos > 2 * READ_TIME.toNanos()) {
+      partsPerRead = Math.max(1, parts / 2);
+    } else if (tookNanos < READ_TIME.toNanos()) {
+      partsPerRead = Math.min(MAX_PARTS_PER_READ, 2 * parts);
+    }
+  }
+
+  private SqlBlobs.Part partOf(Window window, List<SqlBlobs.Part> parts, int place) {
     int index = place - window.first();
     if (index >= parts.size() - 1) {
       windows.remove(window);
@@ -303,7 +444,7 @@ final class Bucket implements AutoCloseable {
     long from = (long) (window.first() % PARTS_PER_OBJECT) * STORED_PART_SIZE;
     long length =
         Math.min(
-            (long) PARTS_PER_READ * STORED_PART_SIZE,
+            (long) window.length() * STORED_PART_SIZE,
             storedSize(size) - (long) window.first() * STORED_PART_SIZE);
     String range = "bytes=" + from + "-" + (from + length - 1);
     try {
@@ -334,6 +475,7 @@ final class Bucket implements AutoCloseable {
 
   /** Returns whether the objects of a copy are gone. */
   boolean delete(Digest copy, long size) {
+
     try {
       for (int first = 0; first < SqlBlobs.partsOf(size); first += PARTS_PER_OBJECT) {
         String key = key(copy, first);
@@ -343,7 +485,7 @@ final class Bucket implements AutoCloseable {
     } catch (SdkException failed) {
       LOG.warn("A file stays in the bucket {} for now: {}", url, failed.getMessage());
       if (!(failed instanceof S3Exception)) {
-        var _ = outage(Health.DOWN, failed);
+        var _ = noteOutage(Health.DOWN, failed);
       }
       return false;
     }
@@ -355,6 +497,7 @@ final class Bucket implements AutoCloseable {
 
   void requireWorking() throws IOException {
     if (!works()) {
+      failedWrites.increment();
       throw unavailable("an earlier call has failed");
     }
   }
@@ -366,7 +509,7 @@ final class Bucket implements AutoCloseable {
   }
 
   /** Notes a failure, unless the caller was only interrupted. */
-  private IOException outage(Health left, Exception failure) {
+  private IOException noteOutage(Health left, Exception failure) {
     if (!Thread.currentThread().isInterrupted()
         && health.getAndUpdate(old -> old == Health.DOWN ? old : left) == Health.UP) {
       LOG.warn("Jobs with files wait, because the bucket {} fails: {}", url, failure.getMessage());

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
+import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.machine.BlobFile;
 import io.grapevine.coordination.machine.Orphans;
 import io.grapevine.job.JobId;
@@ -26,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -87,7 +89,11 @@ final class SqlBlobs implements BlobStore {
   /** The copy that has a part, and the part itself unless it is in the bucket. */
   private record Found(Digest copy, @Nullable Part inRow) {}
 
-  private record Copy(Digest id, long size, boolean isInBucket) {}
+  private record Copy(Digest id, long size, boolean isInBucket) {
+    static Copy of(ResultSet row, int number) throws SQLException {
+      return new Copy(Columns.digest(row, "id"), row.getLong("size"), row.getInt("in_bucket") == 1);
+    }
+  }
 
   SqlBlobs(Database database, @Nullable Bucket bucket) {
     this.database = database;
@@ -107,8 +113,14 @@ final class SqlBlobs implements BlobStore {
   }
 
   @Override
-  public boolean isAvailable() {
-    return bucket == null || bucket.works();
+  public Optional<JobFiles.Outage> outage() {
+    // A method reference would load the class, and with it the optional SDK.
+    return bucket == null ? Optional.empty() : bucket.outage();
+  }
+
+  @Override
+  public long failedWrites() {
+    return bucket == null ? 0 : bucket.failedWrites();
   }
 
   @Override
@@ -122,13 +134,23 @@ final class SqlBlobs implements BlobStore {
       List<Blob> some = lists.next();
       Set<Digest> present =
           await(database.writer().call(batch -> lock(batch, "protect", some, target != null)));
+      Set<Digest> seen = new HashSet<>();
       try {
         some.stream()
-            .filter(blob -> present.add(blob.digest()))
+            .filter(
+                blob ->
+                    seen.add(blob.digest())
+                        && (!present.contains(blob.digest()) || targetOf(blob, target) != null))
             .gather(
                 Gatherers.mapConcurrent(
                     COPIES_AT_ONCE,
-                    blob -> copy(blob, blob.size() < MIN_OBJECT_SIZE ? null : target)))
+                    blob -> {
+                      if (!present.contains(blob.digest())
+                          || !hasCopy(blob.digest(), blob.size())) {
+                        copy(blob, targetOf(blob, target));
+                      }
+                      return blob;
+                    }))
             .forEach(_ -> {});
       } catch (UncheckedIOException failed) {
         throw requireNonNull(failed.getCause());
@@ -141,8 +163,33 @@ final class SqlBlobs implements BlobStore {
     put(Stream.of(list), null);
   }
 
-  /** Makes a copy, and returns its id. */
-  private byte[] copy(Blob blob, @Nullable Bucket target) {
+  private static @Nullable Bucket targetOf(Blob blob, @Nullable Bucket wanted) {
+    return blob.size() < MIN_OBJECT_SIZE ? null : wanted;
+  }
+
+  /**
+   * Whether a copy is really there. A restored database has rows of objects that were deleted
+   * since, and new bytes must not be dropped in favour of those. So this distrusts each such copy.
+   *
+   * @throws UncheckedIOException if the bucket cannot be asked
+   */
+  private boolean hasCopy(Digest digest, long size) {
+    boolean hasAny = false;
+    for (Copy copy :
+        database.query(sql.get("find_copies"), Copy::of, digest.toBytes(), size).list()) {
+      if (!copy.isInBucket() || bucket == null || bucket.has(copy.id(), size)) {
+        hasAny = true;
+      } else {
+        await(
+            database
+                .writer()
+                .submit(batch -> batch.add(sql.get("distrust_copy"), copy.id().toBytes(), 1)));
+      }
+    }
+    return hasAny;
+  }
+
+  private void copy(Blob blob, @Nullable Bucket target) {
     byte[] id = idOf(UUID.randomUUID(), blob);
     Write insert =
         batch ->
@@ -164,7 +211,6 @@ final class SqlBlobs implements BlobStore {
           await(database.writer().submit(extend(id, blob, first + Bucket.PARTS_PER_OBJECT)));
         }
       }
-      return id;
     } catch (IOException | RuntimeException failed) {
       // No other writer can have seen a copy that is incomplete.
       var _ = database.writer().submit(batch -> batch.add(sql.get("drop_copy"), id, 0));
@@ -273,7 +319,16 @@ final class SqlBlobs implements BlobStore {
   @Override
   public boolean contains(Digest digest, long size) {
     return isEarlier(digest, size)
-        || hasRows(database, sql.get("find_copy"), digest.toBytes(), size);
+        || hasRows(database, sql.get("find_copies"), digest.toBytes(), size);
+  }
+
+  @Override
+  public boolean isLost(Digest digest, long size) {
+    try {
+      return !isEarlier(digest, size) && !hasCopy(digest, size);
+    } catch (UncheckedIOException | CompletionException outage) {
+      return false;
+    }
   }
 
   @Override
@@ -292,39 +347,55 @@ final class SqlBlobs implements BlobStore {
         size);
   }
 
+  /**
+   * Reads a part from any copy that has it. A spare copy may be deleted while a reader waits for
+   * the bucket, so a blob is damaged only if no other copy is left.
+   */
   private byte[] checkedPart(Digest digest, long size, int place) throws IOException {
-    Found found =
-        database
-            .reads()
-            .sql(sql.get("read_part"))
-            .params(digest.toBytes(), size, place)
-            .query((row, _) -> new Found(Columns.digest(row, "id"), partIn(row)))
-            .optional()
-            .orElse(null);
-    if (found == null && isEarlier(digest, size)) {
-      return part(new Blob(requireNonNull(earlier).open(digest, size), digest), place);
-    } else if (found == null) {
-      throw new DamagedDataException("the file " + digest + " is missing");
-    }
-    Part part = found.inRow();
-    if (part == null) {
-      if (bucket == null) {
-        throw new IOException(
-            "the file is in a bucket, and grapevine.storage.bucket is not set here");
+    List<Digest> tried = new ArrayList<>();
+    for (Found found; (found = find(digest, size, place, tried)) != null; tried.add(found.copy())) {
+      Part part =
+          found.inRow() == null ? requireBucket().read(found.copy(), size, place) : found.inRow();
+      if (part.checksum() == checksum(digest, place, part.bytes().array())) {
+        return part.bytes().array();
       }
-      part = bucket.read(found.copy(), size, place);
-    }
-    if (part.checksum() != checksum(digest, place, part.bytes().array())) {
-      LOG.error(
-          "The file {} is damaged in the store {}. Check its disk or bucket.",
-          digest,
-          database.name());
       // This does not wait, since the writer itself reads large lists of files.
       String drop = sql.get(found.inRow() == null ? "distrust_copy" : "drop_copy");
-      var _ = database.writer().submit(batch -> batch.add(drop, found.copy().toBytes(), 1));
-      throw new DamagedDataException("the file " + digest + " is damaged");
+      byte[] id = found.copy().toBytes();
+      var _ = database.writer().submit(batch -> batch.add(drop, id, 1));
     }
-    return part.bytes().array();
+    if (tried.isEmpty() && isEarlier(digest, size)) {
+      return part(new Blob(requireNonNull(earlier).open(digest, size), digest), place);
+    }
+    if (tried.isEmpty()) {
+      throw new DamagedDataException("the file " + digest + " is missing");
+    }
+    LOG.error(
+        "The file {} is damaged in the store {}. Check its disk or bucket.",
+        digest,
+        database.name());
+    throw new DamagedDataException("the file " + digest + " is damaged");
+  }
+
+  private @Nullable Found find(Digest digest, long size, int place, List<Digest> except) {
+    return database
+        .query(
+            sql.get("read_part"),
+            (row, _) -> new Found(Columns.digest(row, "id"), partIn(row)),
+            digest.toBytes(),
+            size,
+            database.dialect().anyDigestOf(except),
+            place)
+        .optional()
+        .orElse(null);
+  }
+
+  private Bucket requireBucket() throws IOException {
+    if (bucket == null) {
+      throw new IOException(
+          "the file is in a bucket, and grapevine.storage.bucket is not set here");
+    }
+    return bucket;
   }
 
   private static @Nullable Part partIn(ResultSet row) throws SQLException {
@@ -366,10 +437,11 @@ final class SqlBlobs implements BlobStore {
     }
     delete(unused, mayContinue);
     // The same blobs come again if they cannot be deleted now, as in an outage of the bucket.
-    for (List<Digest> next;
-        due.size() == BLOBS_PER_WRITE && mayContinue.getAsBoolean() && !(next = due()).equals(due);
-        due = next) {
-      delete(unusedAmong(next), mayContinue);
+    for (List<Digest> before = List.of();
+        due.size() == BLOBS_PER_WRITE && !due.equals(before) && mayContinue.getAsBoolean(); ) {
+      before = due;
+      due = due();
+      delete(unusedAmong(due), mayContinue);
     }
   }
 
@@ -393,12 +465,7 @@ final class SqlBlobs implements BlobStore {
           }
           batch.execute(sql.get("settle_copies"), digests);
           batch.execute(sql.get("make_unused_due"), digests);
-          return batch.query(
-              sql.get("unused_copies"),
-              (row, _) ->
-                  new Copy(
-                      Columns.digest(row, "id"), row.getLong("size"), row.getInt("in_bucket") == 1),
-              digests);
+          return batch.query(sql.get("unused_copies"), Copy::of, digests);
         };
     return due.isEmpty() ? List.of() : await(database.writer().call(look));
   }

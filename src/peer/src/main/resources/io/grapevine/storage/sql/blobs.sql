@@ -38,12 +38,13 @@ UPDATE blobs SET kept_until = ${in_an_hour} WHERE digest ${anyOf} AND ${usable} 
 -- name: require_alone
 UPDATE blobs SET kept_until = CASE WHEN kept_until = 0 THEN 0 ELSE 1 END WHERE digest ${anyOf} AND ${usable} RETURNING digest, in_bucket
 
--- name: find_copy
-SELECT id FROM blobs WHERE digest = ? AND size = ? AND ${usable} LIMIT 1
+-- name: find_copies
+SELECT id, size, in_bucket FROM blobs WHERE digest = ? AND size = ? AND ${usable}
 
 -- name: read_part
 SELECT id, in_bucket, checksum, part FROM (
-  SELECT id, in_bucket FROM blobs WHERE digest = ? AND size = ? AND complete > 0 AND kept_until >= 0 ORDER BY complete, in_bucket LIMIT 1) found
+  SELECT id, in_bucket FROM blobs WHERE digest = ? AND size = ? AND complete > 0 AND kept_until >= 0 AND NOT id ${anyOf}
+  ORDER BY complete, in_bucket, id LIMIT 1) found
 LEFT JOIN blob_parts ON copy_id = id AND place = ?
 
 -- name: unused

@@ -106,7 +106,9 @@ final class FakeNetwork implements JobNetwork {
     switch (effect) {
       case WorkerEffect.SendBid(var _, var bid) -> record(bid);
       case WorkerEffect.SendRefusal(var _, var refusal) -> record(refusal);
-      case WorkerEffect.SendHeartbeat _, WorkerEffect.CheckAttempt _ -> {}
+      case WorkerEffect.SendHeartbeat _,
+          WorkerEffect.CheckAttempt _,
+          WorkerEffect.AnnounceStop _ -> {}
       default -> record(effect);
     }
   }

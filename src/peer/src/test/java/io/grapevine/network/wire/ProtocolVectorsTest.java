@@ -240,6 +240,7 @@ class ProtocolVectorsTest {
     work("decline", new WorkMessage.Decline(DeclineReason.NO_CAPACITY, "no free slot"), none);
     work("progress", new WorkMessage.Progressed(new Progress(50, "page 1 of 2")), none);
 
+    work("stopping", new WorkMessage.Stopping(), none);
     work("failure", new WorkMessage.WorkFailure(failure, true, SLOT_TIME), none);
     work(
         "mismatch",

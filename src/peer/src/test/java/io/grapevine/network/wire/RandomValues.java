@@ -175,7 +175,7 @@ public final class RandomValues {
   }
 
   WorkMessage workMessage() {
-    return switch (random.nextInt(12)) {
+    return switch (random.nextInt(13)) {
       case 0 -> award();
       case 1 -> new WorkMessage.Confirmation(random.nextBoolean());
       case 2 -> new WorkMessage.Decline(constant(DeclineReason.class), text(200));
@@ -201,6 +201,7 @@ public final class RandomValues {
                   random.nextLong(Digest.SIZE_BYTES, Long.MAX_VALUE),
                   Bytes.wrap(digest().toBytes())));
       case 10 -> new WorkMessage.Running(text(200));
+      case 11 -> new WorkMessage.Stopping();
       default -> new WorkMessage.Cancel(text(200));
     };
   }

@@ -18,6 +18,7 @@ import io.grapevine.storage.sql.TestBucket;
 import io.grapevine.testing.JobSamples;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -61,6 +62,11 @@ abstract class BucketFilesContract extends JobFilesContract {
     byte[] bytes = bucket.get(keyOf(blob));
     bytes[SIZE - 1]++;
     bucket.put(keyOf(blob), bytes);
+  }
+
+  @Override
+  void lose(Blob blob) {
+    bucket.delete(keyOf(blob));
   }
 
   @Override
@@ -136,7 +142,7 @@ abstract class BucketFilesContract extends JobFilesContract {
     assertThat(retain()).containsExactly("A", "a");
 
     bucket.recover();
-    JobTreesContract.await(store.files()::isAvailable);
+    JobTreesContract.await(() -> store.files().outage().isEmpty());
 
     assertThat(retain()).isEmpty();
   }
@@ -181,7 +187,7 @@ abstract class BucketFilesContract extends JobFilesContract {
       assertThatThrownBy(() -> read(store.result(job).orElseThrow()))
           .matches(DamagedDataException::isCauseOf);
     }
-    assertThat(store.files().isAvailable()).isTrue();
+    assertThat(store.files().outage()).isEmpty();
   }
 
   @Test
@@ -201,6 +207,40 @@ abstract class BucketFilesContract extends JobFilesContract {
   }
 
   @Test
+  void readerWhoseCopyIsDeletedTakesAnother() {
+    Blob file = blob("a");
+    // A second upload overtakes the first one, so each makes a copy.
+    Bytes.Source overtaken =
+        position -> {
+          store.files().upload("bob", file);
+          return file.bytes().pieceAt(position);
+        };
+    store.files().upload("ada", new Blob(Bytes.of(overtaken, SIZE), file.digest()));
+    assertThat(stored()).containsExactly("a", "a");
+
+    // The reader finds the row of the first copy, and then no object.
+    bucket.delete(Collections.min(objects()));
+
+    assertThat(Digest.of(database.blobs().open(file.digest(), SIZE).array()))
+        .isEqualTo(file.digest());
+  }
+
+  @Test
+  void restoredRowWithoutItsObjectSwallowsNoUploadPayloadOrResult() throws IOException {
+    for (String name : List.of("named", "uploaded", "a", "A")) {
+      store.files().upload("ada", blob(name));
+      lose(blob(name));
+    }
+    restart();
+
+    store.files().upload("ada", blob("uploaded"));
+
+    assertThat(objects()).hasSize(1);
+    assertThat(store.files().ofClient("ada", blob("named").digest())).isEmpty();
+    assertResult(run("ada", "a", file("A")), "A");
+  }
+
+  @Test
   void emptiedBucketIsAnOutageUntilItsObjectsAreBack() {
     JobId job = run("ada", "a", file("A"));
     Map<String, byte[]> saved =
@@ -208,10 +248,11 @@ abstract class BucketFilesContract extends JobFilesContract {
     saved.keySet().forEach(bucket::delete);
 
     assertThatThrownBy(() -> assertResult(job, "A")).hasStackTraceContaining(MARKER);
-    assertThat(store.files().isAvailable()).isFalse();
+    assertThat(store.files().outage()).isPresent();
+    assertThat(store.files().isLost(blob("A").digest(), SIZE)).isFalse();
 
     saved.forEach(bucket::put);
-    JobTreesContract.await(store.files()::isAvailable);
+    JobTreesContract.await(() -> store.files().outage().isEmpty());
     assertResult(job, "A");
   }
 

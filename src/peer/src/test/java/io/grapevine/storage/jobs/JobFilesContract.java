@@ -42,6 +42,7 @@ import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -103,6 +104,19 @@ abstract class JobFilesContract {
   abstract List<Digest> copies();
 
   abstract void damage(Blob blob) throws IOException;
+
+  /** Makes a blob vanish from the folder or the database, whichever has it. */
+  void lose(Blob blob) throws IOException {
+    Files.deleteIfExists(pathOf(blob));
+    database
+        .writer()
+        .submit(
+            rows ->
+                rows.add(
+                    "UPDATE blobs SET kept_until = -1 WHERE digest = ?",
+                    (Object) blob.digest().toBytes()))
+        .join();
+  }
 
   /** Ends the protection of the blobs that still wait for their jobs. */
   void expireProtection() {
@@ -417,6 +431,41 @@ abstract class JobFilesContract {
     assertThat(retain()).containsExactly("named");
     assertThat(draft).doesNotExist();
     assertThat(pathOf(blob("arrived"))).doesNotExist();
+  }
+
+  @Test
+  void vanishedFileCountsAsLost() throws IOException {
+    store.files().upload("ada", blob("a"));
+    store.files().upload("ada", blob("b"));
+
+    lose(blob("a"));
+
+    assertThat(store.files().isLost(blob("a").digest(), SIZE)).isTrue();
+    assertThat(store.files().isLost(blob("b").digest(), SIZE)).isFalse();
+  }
+
+  @Test
+  void ownJobEndsIfItsResultNamesAVanishedFileOfItsPayload() throws IOException {
+    JobId job = submit("a");
+    await(() -> runs.contains("a"));
+    Content payload = store.payload(job).orElseThrow();
+
+    lose(blob("a"));
+    answer("a", payload);
+
+    ended(job);
+  }
+
+  @Test
+  void smallResultThatIsNotJsonIsStoredAsAFileOfItsParent() throws IOException {
+    Content text = Content.of("text/plain", "some text".getBytes(UTF_8));
+    names.put(text.body().digest(), "text");
+    answer("a", text);
+    JobId parent = run("ada", "p", children(child("a")));
+
+    restart();
+
+    assertResult(parent, "text");
   }
 
   @Test

@@ -17,6 +17,9 @@ public record Attributes(SortedMap<String, String> values) {
   /** The maximum number of attributes of one worker. */
   public static final int MAX_COUNT = 32;
 
+  /** The attribute with the version of the code that a worker runs. */
+  public static final String CODE_VERSION = "code-version";
+
   /** The maximum length of an attribute's name. */
   public static final int MAX_NAME_LENGTH = 63;
 

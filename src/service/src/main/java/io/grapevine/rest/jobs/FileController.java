@@ -16,7 +16,9 @@ import io.grapevine.rest.problem.ValidationErrors;
 import jakarta.validation.constraints.NotNull;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Gatherers;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
 import org.springframework.web.bind.annotation.PathVariable;
@@ -29,6 +31,9 @@ import org.springframework.web.bind.annotation.RestController;
 /** Lets a client upload a file once, and refer to it in any number of jobs. */
 @RestController
 final class FileController {
+  /** With a bucket, each check of a stored file is a request. */
+  private static final int CHECKS_AT_ONCE = 8;
+
   private static final String PATH = "/api/v1/files";
   private static final int MAX_DIGESTS = 1_000;
   private static final Pattern DIGEST = Pattern.compile("[0-9a-f]{64}");
@@ -70,8 +75,20 @@ final class FileController {
   Digests missing(@RequestBody Digests asked, SubmissionParameters caller) {
     return new Digests(
         asked.digests().stream()
-            .filter(it -> store.files().ofClient(caller.client(), new Digest(it)).isEmpty())
+            .gather(
+                Gatherers.mapConcurrent(
+                    CHECKS_AT_ONCE,
+                    it -> Optional.of(it).filter(_ -> isMissing(caller.client(), new Digest(it)))))
+            .flatMap(Optional::stream)
             .toList());
+  }
+
+  private boolean isMissing(String client, Digest digest) {
+    return store
+        .files()
+        .ofClient(client, digest)
+        .map(it -> store.files().isLost(digest, it.size()))
+        .orElse(true);
   }
 
   @PutMapping(PATH + "/{digest}")

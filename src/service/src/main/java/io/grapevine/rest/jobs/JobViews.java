@@ -8,6 +8,7 @@ import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.StoredQueue.Wait;
 import io.grapevine.job.CallbackStatus;
+import io.grapevine.job.Contact;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
@@ -72,6 +73,13 @@ final class JobViews {
       }
       Instant nextAttemptAt = job.attempts().isEmpty() ? null : wait.dueAt();
       return new Circumstances(WaitText.of(job, wait), job.refusals(), nextAttemptAt, null);
+    }
+    if (job.openAttempt()
+            .map(Job.Attempt::lapse)
+            .filter(it -> it.contact() == Contact.RESULT_WAITING)
+            .isPresent()
+        && store.files().outage().isPresent()) {
+      return new Circumstances(WaitText.BUCKET, job.refusals(), null, null);
     }
     JobId retriedBy = job.status().isDead() ? store.retriedBy(job.id()).orElse(null) : null;
     return new Circumstances(

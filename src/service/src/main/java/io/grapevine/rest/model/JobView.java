@@ -30,6 +30,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -156,7 +157,9 @@ public record JobView(
         Views.workerName(names, job.worker()),
         JobSubmission.of(spec.type(), null, spec.options()),
         Views.text(waited(job)),
-        job.openAttempt().flatMap(it -> WaitText.of(it, names)).orElse(now.waitsFor()),
+        Optional.ofNullable(now.waitsFor())
+            .or(() -> job.openAttempt().flatMap(it -> WaitText.of(it, names)))
+            .orElse(null),
         job.isRetrying(),
         job.error().orElse(null),
         now.nextAttemptAt(),

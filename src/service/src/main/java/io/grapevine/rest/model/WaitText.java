@@ -36,6 +36,11 @@ public final class WaitText {
   private static final DateTimeFormatter DAY_AND_TIME =
       DateTimeFormatter.ofPattern("EEEE HH:mm z", Locale.ENGLISH);
 
+  /** The sentence for a job whose payload or result is held up by an outage of the bucket. */
+  public static final String BUCKET =
+      "It waits for the bucket in which its files are stored, and which does not work at the"
+          + " moment.";
+
   private final PeerNames names;
   private final List<KnownPeer> peers;
   private final ZonedDateTime now;
@@ -118,6 +123,7 @@ public final class WaitText {
           "The machines that are ready keep failing `%s`, so it waits for one that does it well."
               .formatted(job.type());
       case DISK_FULL -> "The disk of this peer is full. Free some space, or delete finished jobs.";
+      case BUCKET -> BUCKET;
       case SLOT -> "It waits for a free slot.";
       case RETRY -> "The work failed, or could not begin. It is tried again after a pause.";
       case THROTTLED ->

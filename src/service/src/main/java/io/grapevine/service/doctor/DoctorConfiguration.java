@@ -67,6 +67,16 @@ public class DoctorConfiguration {
                     InstantSource.system())
                 : new BootstrapCheck(peer.host(), network.bootstrap()),
             new EndpointCheck(servers),
+            new QuarantineCheck(service, service.names()),
+            () ->
+                peer.store().files().outage().stream()
+                    .map(
+                        it ->
+                            Finding.error(
+                                "bucket",
+                                "Jobs with files wait, and uploads are refused.",
+                                it.detail()))
+                    .toList(),
             new FilesCheck(peer.backend()::fileUsage),
             new QueueCheck(peer.store().queue(), service),
             new MachineCheck(

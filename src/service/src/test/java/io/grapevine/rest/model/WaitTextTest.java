@@ -79,6 +79,11 @@ class WaitTextTest {
   }
 
   @Test
+  void outageNamesTheBucket() {
+    assertThat(busy(Cause.BUCKET, 1)).contains("waits for the bucket");
+  }
+
+  @Test
   void fullDiskComesWithAdvice() {
     assertThat(busy(Cause.DISK_FULL, 1)).contains("is full", "Free some space");
   }
