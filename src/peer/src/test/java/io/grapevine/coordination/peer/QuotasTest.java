@@ -25,11 +25,18 @@ class QuotasTest {
 
   @Test
   void newJobsCountAgainstTheLimitsThemselves() {
-    for (Size one : List.of(new Size(1, 1_000), new Size(100, JOB.payload().size()))) {
-      assertThat(refusal(one, one, 0, JOB)).isEmpty();
-      assertThat(refusal(PLENTY, one, 0, JOB, JOB)).containsInstanceOf(Submission.OverQuota.class);
-      assertThat(refusal(one, PLENTY, 0, JOB, JOB)).containsInstanceOf(Submission.QueueFull.class);
-    }
+    Size one = new Size(1, 1_000);
+    assertThat(refusal(one, one, 0, JOB)).isEmpty();
+    assertThat(refusal(PLENTY, one, 0, JOB, JOB)).containsInstanceOf(Submission.OverQuota.class);
+    assertThat(refusal(one, PLENTY, 0, JOB, JOB)).containsInstanceOf(Submission.QueueFull.class);
+  }
+
+  @Test
+  void requestThatExceedsASizeByItselfIsRefusedForGood() {
+    Size one = new Size(100, JOB.payload().size());
+    assertThat(refusal(one, one, 0, JOB)).isEmpty();
+    assertThat(refusal(PLENTY, one, 0, JOB, JOB)).containsInstanceOf(Submission.TooLarge.class);
+    assertThat(refusal(one, PLENTY, 0, JOB, JOB)).containsInstanceOf(Submission.TooLarge.class);
   }
 
   @Test

@@ -2,11 +2,13 @@ package io.grapevine.coordination.peer;
 
 import static io.grapevine.testing.CoordinationSamples.content;
 import static io.grapevine.testing.CoordinationSamples.peer;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.machine.MonotonicClock;
 import io.grapevine.job.Job;
+import io.grapevine.job.JobStatus;
 import io.grapevine.scheduler.SchedulerEffect;
 import java.time.Duration;
 import java.time.Instant;
@@ -30,23 +32,35 @@ class SleepingMachineTest {
   }
 
   @Test
-  void timeOfAJobStandsStillDuringSleep() {
+  void timeoutStandsStillDuringSleepWhileStoredTimesGoOn() {
     Job job = bench.submit("hello");
     slept.set(NIGHT);
     SchedulerEffect.Dial dial = bench.awardTo(peer(1), job);
     assertThat(lag()).isGreaterThan(NIGHT.minusMinutes(1));
     bench.deliver(dial, content("result"));
-    awaitWallClock();
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(bench.peer.store().find(job.id()))
+                    .get()
+                    .returns(JobStatus.SUCCEEDED, Job::status));
+    assertIsNow(requireNonNull(bench.peer.store().find(job.id()).orElseThrow().finishedAt()));
   }
 
   @Test
-  void idlePeerHasTheTimeOfTheWallClockAfterSleep() {
+  void newJobHasTheTimeOfTheWallClockAfterEachOfItsSteps() {
     slept.set(NIGHT);
-    awaitWallClock();
+    Job first = bench.submit("first");
+    assertIsNow(first.submittedAt());
+
+    slept.set(Duration.ZERO);
+    Job second = bench.submit("second");
+    assertIsNow(second.submittedAt());
+    assertThat(second.id()).isGreaterThan(first.id());
   }
 
-  private void awaitWallClock() {
-    await().until(() -> lag().compareTo(Duration.ofMinutes(1)) < 0);
+  private void assertIsNow(Instant time) {
+    assertThat(Duration.between(time, wall.instant()).abs()).isLessThan(Duration.ofHours(1));
   }
 
   private Duration lag() {

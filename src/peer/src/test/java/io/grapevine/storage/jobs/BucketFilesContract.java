@@ -236,7 +236,7 @@ abstract class BucketFilesContract extends JobFilesContract {
     store.files().upload("ada", blob("uploaded"));
 
     assertThat(objects()).hasSize(1);
-    assertThat(store.files().ofClient("ada", blob("named").digest())).isEmpty();
+    assertThat(store.files().isLost(blob("named").digest(), SIZE)).isTrue();
     assertResult(run("ada", "a", file("A")), "A");
   }
 
@@ -252,8 +252,10 @@ abstract class BucketFilesContract extends JobFilesContract {
     assertThat(store.files().isLost(blob("A").digest(), SIZE)).isFalse();
 
     saved.forEach(bucket::put);
-    JobTreesContract.await(() -> store.files().outage().isEmpty());
+    // If no probe has seen the outage, only the read of a file proves that it is over.
+    JobTreesContract.await(() -> store.files().outage().map(it -> it.mayBeOver()).orElse(true));
     assertResult(job, "A");
+    assertThat(store.files().outage()).isEmpty();
   }
 
   @Test

@@ -157,7 +157,7 @@ class FileRetentionModelTest {
 
     /** Ends all jobs on a disk that has room for little more than what must stay. */
     void finish() {
-      for (Optional<Node> job; (job = anyRunnableJob()).isPresent(); ) {
+      for (Optional<Node> job = anyRunnableJob(); job.isPresent(); job = anyRunnableJob()) {
         capacity =
             4
                 + model.files().entrySet().stream()
@@ -427,7 +427,7 @@ class FileRetentionModelTest {
     public void reclaim(long wantedFree, Purpose purpose) {
       Thread demand = Thread.ofPlatform().start(() -> retention.reclaim(wantedFree, purpose));
       while (demand.isAlive() && demand.getState() != Thread.State.WAITING) {
-        Thread.yield();
+        Thread.onSpinWait();
       }
       pass(false);
     }

@@ -8,6 +8,9 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.JobId;
+import io.grapevine.ledger.OutcomeQuery;
+import io.grapevine.network.wire.OutcomeCodec;
+import io.grapevine.storage.ledger.SqlOutcomeLedger;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.Dialect;
@@ -184,6 +187,22 @@ class QueryPlansTest {
                   assertThat(instructions(database, list))
                       .as("%s", plan(database, list.sql()))
                       .isLessThan(10_000));
+    }
+  }
+
+  @Test
+  void listOfOutcomesIsReadInTheOrderOfAnIndex() {
+    try (Database database = Database.open(DatabaseConfig.of(Database.MEMORY))) {
+      recordReads(database);
+      try (var ledger = SqlOutcomeLedger.open(database, 100, _ -> true, OutcomeCodec::read)) {
+        statements.clear();
+        var _ = ledger.page(new OutcomeQuery(Long.MAX_VALUE, 50));
+
+        assertThat(statements)
+            .isNotEmpty()
+            .allSatisfy(
+                sql -> assertThat(plan(database, sql)).allMatch(step -> step.startsWith("SEARCH")));
+      }
     }
   }
 
