@@ -186,12 +186,18 @@ final class Retention implements AutoCloseable {
 
   private boolean isCountDue() {
     long changes = counts.changes() - changesAtCount;
+    Duration age = Duration.between(countedAt, clock.instant()).abs();
+    // A job that has ended since the count may belong to an account that the count does not know.
+    boolean mayHaveExpired =
+        changes > 0
+            && (age.compareTo(config.keptFor()) > 0 || age.compareTo(config.deadKeptFor()) > 0);
     DiskRoom disk = database.room();
     return countedRows <= QueueCounts.FEW_ROWS
         || changes > countedRows / GROWTH_PARTS
         || grownBytes.sum() > config.maxKeptBytes() / GROWTH_PARTS
         || disk.forNewJobs() < disk.reserve()
-        || Duration.between(countedAt, clock.instant()).abs().compareTo(MAX_COUNT_AGE) > 0;
+        || mayHaveExpired
+        || age.compareTo(MAX_COUNT_AGE) > 0;
   }
 
   /** The bytes of a client's large jobs that have just finished, and cannot be deleted yet. */

@@ -31,6 +31,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -100,9 +101,8 @@ abstract class RetentionTest {
         .containsExactlyInAnyOrder("k1", "k3");
   }
 
-  @Test
-  void keysOfOneJobAreKeptInPortions() {
-    finish(1, 1);
+  /** Gives each job 3 500 idempotency keys. */
+  private void addKeys() {
     String keys =
         """
         INSERT INTO job_keys (name, fingerprint, job, client, submitted_at)
@@ -110,6 +110,12 @@ abstract class RetentionTest {
         SELECT 'k' || n, id, id, client, submitted_at FROM numbers CROSS JOIN jobs
         """;
     database.writer().submit(rows -> rows.execute(keys)).join();
+  }
+
+  @Test
+  void keysOfOneJobAreKeptInPortions() {
+    finish(1, 1);
+    addKeys();
 
     assertThat(database.writer().call(rows -> tables().keepKeys(rows, List.of(job(1)))).join())
         .isTrue();
@@ -117,6 +123,24 @@ abstract class RetentionTest {
 
     assertThat(apply(KEEP_NONE, after(Duration.ofMinutes(30)))).containsExactly(job(1));
     assertThat(count("job_keys WHERE outcome = 'REFUSED'")).isEqualTo(3_500);
+  }
+
+  @Test
+  void firstJobOfAnAccountExpiresOnTimeInALargeStore() {
+    finish(1, 1);
+    addKeys();
+    var now = new AtomicReference<>(START);
+    JobStoreConfig config = JobStores.config(Duration.ofMinutes(1), 20, 1 << 20, LEASE);
+    var retention =
+        new Retention(database, tables(), (QueueCounts) store.queue(), config, now::get, _ -> {});
+    apply(KEEP_NONE, after(Duration.ofMinutes(30)));
+    retention.apply();
+
+    finish(2, 1);
+    now.set(START.plus(Duration.ofMinutes(30)));
+    retention.apply();
+
+    assertThat(count("jobs")).isZero();
   }
 
   @Test
