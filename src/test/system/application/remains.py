@@ -41,7 +41,6 @@ def inventory(hosts):
     found = []
     for host in hosts:
         files = [*host.disk.glob("tmp/**/*"), *host.disk.glob("data/grapevine-*/tmp/*")]
-        files = [file for file in files if not file.name.startswith("spare-")]  # These belong to the cache.
         files += host.disk.glob("data/grapevine-*/" + "[0-9a-f]" * 64)
         for pid, name in host.processes().items():
             found.append(f"the process {name} on {host.name}")

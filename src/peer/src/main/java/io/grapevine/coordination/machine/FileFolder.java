@@ -48,7 +48,8 @@ import org.springframework.util.function.SingletonSupplier;
  * <pre>
  * 9f86d081…                  of this peer's own jobs. With SQLite, these are part of the store
  * cache/REQUESTER/2c26b46b…  that its worker has got from another requester, or has made for it
- * tmp/                       unfinished blobs, workspaces and spare copies; emptied at each start
+ * cache/spares/              copies that attempts have left unchanged; emptied at each start
+ * tmp/                       unfinished blobs and workspaces; emptied at each start
  * </pre>
  *
  * <p>Blobs are written and found through a {@link Scope}, which <em>pins</em> them, and a pinned
@@ -143,11 +144,16 @@ public final class FileFolder implements AutoCloseable {
     this.gauge = new DiskGauge(disk);
     this.orphans = new Orphans(this.root);
     Disk.deleteTree(root.resolve("tmp"));
+    Disk.deleteTree(spares());
     list(this.root.resolve("cache"))
         .flatMap(area -> list(area).flatMap(FileFolder::digestOf).map(it -> new Name(area, it)))
         .map(name -> Map.entry(name.path().toFile().lastModified(), name))
         .sorted(Map.Entry.comparingByKey())
         .forEach(found -> cache.add(found.getValue().path()));
+  }
+
+  private Path spares() {
+    return root.resolve("cache", "spares");
   }
 
   private static Stream<Path> list(Path folder) {
@@ -522,8 +528,7 @@ public final class FileFolder implements AutoCloseable {
 
     /** Moves the copy of a blob into the cache, for the next attempt of this requester. */
     void addSpare(PlainFile copy) throws IOException {
-      PlainFile spare =
-          copy.moveTo(existing(root.resolve("tmp")).resolve("spare-" + UUID.randomUUID()));
+      PlainFile spare = copy.moveTo(existing(spares()).resolve(UUID.randomUUID().toString()));
       synchronized (FileFolder.this) {
         cache.addSpare(new Name(area, copy.digest()).path(), spare);
       }

@@ -84,6 +84,7 @@ class WorkspaceTest {
     workspace.close();
 
     assertThat(root.resolve("tmp")).isEmptyDirectory();
+    assertThat(root.resolve("cache", "spares")).doesNotExist();
     assertThatIOException().isThrownBy(workspace::folder);
   }
 
@@ -95,12 +96,12 @@ class WorkspaceTest {
     input(workspace);
     workspace.collect(files());
     workspace.close();
-    assertThat(root.resolve("tmp")).isNotEmptyDirectory();
+    assertThat(root.resolve("cache", "spares")).isNotEmptyDirectory();
 
     room = 0;
     folder.open(DiskRoom::forNewJobs).requireRoom(LARGE.size());
 
-    assertThat(root.resolve("tmp")).isEmptyDirectory();
+    assertThat(root.resolve("cache", "spares")).isEmptyDirectory();
     assertThat(scope(1).exists(older.digest(), older.size())).isTrue();
   }
 
@@ -125,6 +126,7 @@ class WorkspaceTest {
     workspace.close();
 
     assertThat(root.resolve("tmp")).isEmptyDirectory();
+    assertThat(root.resolve("cache", "spares")).doesNotExist();
   }
 
   @Test
