@@ -4,6 +4,7 @@ import hashlib
 import json
 import mmap
 import os
+import subprocess
 import sys
 from pathlib import Path
 from typing import Any
@@ -16,6 +17,8 @@ def careless(file: Path, change: str, link: str) -> dict[str, Any]:
         # If the link of an earlier job leads to this job's copy or to the store, this write shows it.
         outside.write_bytes(b"changed")
     before, digest = file.stat(), hashlib.sha256(file.read_bytes()).hexdigest()
+    # A new file may get the inode of a deleted one, so its time of birth is needed too.
+    copy = subprocess.check_output(["stat", "--format=%i %w", file], text=True)
     match change:
         case "overwrite":
             file.write_bytes(bytes(before.st_size))
@@ -45,7 +48,7 @@ def careless(file: Path, change: str, link: str) -> dict[str, Any]:
         os.utime(file, ns=(before.st_atime_ns, before.st_mtime_ns))
     return {
         "arrived": [digest, before.st_mode, before.st_nlink],
-        "copy": f"{before.st_ino} {before.st_mtime_ns}",
+        "copy": copy,
         "workspace": str(file.parents[1]),
         "writable": os.access(file, os.W_OK),
     }

@@ -47,6 +47,7 @@ def test_peer_offers_only_the_types_of_its_file(client: Client) -> None:
         "invert",
         "wait",
         "read-page",
+        "log-to-all",
         "spread",
         "bind",
         "scan",
