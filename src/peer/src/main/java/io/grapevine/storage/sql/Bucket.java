@@ -115,11 +115,11 @@ final class Bucket implements AutoCloseable {
   private volatile int partsPerRead = 4;
 
   /**
-   * When a read or write of a file has last failed, by the health that this has left. A probe is
-   * tiny, and may pass although the bucket is nearly full or has lost a volume. So an entry stays
-   * until such a call succeeds, or a probe fails too.
+   * The last failed read and write of a file, by the health that each has left. A probe is tiny,
+   * and may pass although the bucket is nearly full or has lost a volume. So an entry stays until
+   * such a call succeeds, or a probe fails too.
    */
-  private final Map<Health, Long> unexplained = new ConcurrentHashMap<>();
+  private final Map<Health, FailedCall> unexplained = new ConcurrentHashMap<>();
 
   /** Only the thread of the probes uses this. */
   private long probedAt = System.nanoTime();
@@ -132,6 +132,13 @@ final class Bucket implements AutoCloseable {
     /** A bucket that is full can still be read and emptied. */
     REFUSES_WRITES,
     DOWN
+  }
+
+  /** Only a repeated failure is reported, since a single one may lie between two probes. */
+  private record FailedCall(long atNanos, boolean isRepeated) {
+    boolean isRecent() {
+      return System.nanoTime() - atNanos < MAX_UNEXPLAINED.toNanos();
+    }
   }
 
   private record Window(Digest copy, int first, int length) {
@@ -281,8 +288,7 @@ final class Bucket implements AutoCloseable {
       return answer;
     } catch (SdkException failed) {
       partsPerRead = 1;
-      noteUnexplained(Health.DOWN);
-      throw noteOutage(Health.DOWN, failed);
+      throw noteFailedCall(Health.DOWN, failed);
     } finally {
       reads.release();
     }
@@ -311,9 +317,8 @@ final class Bucket implements AutoCloseable {
   }
 
   Optional<JobFiles.Outage> outage() {
-    unexplained.values().removeIf(at -> System.nanoTime() - at > MAX_UNEXPLAINED.toNanos());
-    boolean isReadable = isReadable() && !unexplained.containsKey(Health.DOWN);
-    return works() && unexplained.isEmpty()
+    boolean isReadable = isReadable() && !keepsFailing(Health.DOWN);
+    return works() && isReadable && !keepsFailing(Health.REFUSES_WRITES)
         ? Optional.empty()
         : Optional.of(
             new JobFiles.Outage(
@@ -323,10 +328,18 @@ final class Bucket implements AutoCloseable {
                 works()));
   }
 
-  private void noteUnexplained(Health left) {
+  private boolean keepsFailing(Health left) {
+    FailedCall last = unexplained.get(left);
+    return last != null && last.isRepeated() && last.isRecent();
+  }
+
+  /** The lock makes calls that fail together count as one. */
+  private synchronized IOException noteFailedCall(Health left, Exception failure) {
     if (works() && !Thread.currentThread().isInterrupted()) {
-      unexplained.put(left, System.nanoTime());
+      unexplained.compute(
+          left, (_, last) -> new FailedCall(System.nanoTime(), last != null && last.isRecent()));
     }
+    return noteOutage(left, failure);
   }
 
   long failedWrites() {
@@ -377,8 +390,7 @@ final class Bucket implements AutoCloseable {
         throw own;
       }
       failedWrites.increment();
-      noteUnexplained(Health.REFUSES_WRITES);
-      throw noteOutage(Health.REFUSES_WRITES, failed);
+      throw noteFailedCall(Health.REFUSES_WRITES, failed);
     } finally {
       writes.release();
     }

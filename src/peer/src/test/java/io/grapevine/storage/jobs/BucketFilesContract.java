@@ -252,10 +252,9 @@ abstract class BucketFilesContract extends JobFilesContract {
     assertThat(store.files().isLost(blob("A").digest(), SIZE)).isFalse();
 
     saved.forEach(bucket::put);
-    // If no probe has seen the outage, only the read of a file proves that it is over.
-    JobTreesContract.await(() -> store.files().outage().map(it -> it.mayBeOver()).orElse(true));
+    // The outage may have ended before any probe has seen it.
+    JobTreesContract.await(() -> store.files().outage().isEmpty());
     assertResult(job, "A");
-    assertThat(store.files().outage()).isEmpty();
   }
 
   @Test
