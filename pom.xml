@@ -42,6 +42,7 @@
     <maven.compiler.target>${java.version}</maven.compiler.target>
     <awssdk.version>2.59.7</awssdk.version>
     <jmdns.version>3.6.5</jmdns.version>
+    <record-builder.version>52</record-builder.version>
     <standardwebhooks.version>1.3.0</standardwebhooks.version>
     <project.build.outputTimestamp>2026-11-23T00:00:00Z</project.build.outputTimestamp>
     <!-- Spring Boot manages 11.0.27, which has known vulnerabilities such as CVE-2026-117517. -->
@@ -65,7 +66,7 @@
     <testReports>${root}/target</testReports>
     <!-- The modules that are libraries set this to false. Only they get jars with sources and Javadoc. -->
     <internal>true</internal>
-    <!-- The modules that have settings switch on the processor that describes them. -->
+    <!-- The modules that have settings or generated builders switch the annotation processors on. -->
     <maven.compiler.proc>none</maven.compiler.proc>
   </properties>
 
@@ -107,6 +108,7 @@
               <configuration>
                 <annotationProcessorPaths combine.children="append">
                   <path><groupId>org.springframework.boot</groupId><artifactId>spring-boot-configuration-processor</artifactId></path>
+                  <path><groupId>io.soabase.record-builder</groupId><artifactId>record-builder-processor</artifactId><version>${record-builder.version}</version></path>
                 </annotationProcessorPaths>
               </configuration>
             </execution>

@@ -16,10 +16,12 @@
 
   <properties>
     <internal>false</internal>
+    <maven.compiler.proc>full</maven.compiler.proc>
   </properties>
 
   <dependencies>
     <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-protocol</artifactId><version>${project.version}</version></dependency>
+    <dependency><groupId>io.soabase.record-builder</groupId><artifactId>record-builder-core</artifactId><version>${record-builder.version}</version><scope>provided</scope></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
 
     <!-- Messages, and HTTP between peers -->

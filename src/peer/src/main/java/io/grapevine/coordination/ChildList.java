@@ -8,6 +8,7 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.FileList;
 import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Blob;
@@ -273,7 +274,7 @@ public final class ChildList {
   }
 
   private static JobOptions options(Line entry) {
-    JobOptions.Builder options =
+    JobOptionsBuilder options =
         JobOptions.builder()
             .timeout(duration(entry.timeout()))
             .attemptTimeout(duration(entry.attemptTimeout()))

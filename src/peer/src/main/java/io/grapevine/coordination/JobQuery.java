@@ -7,6 +7,7 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Objects;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  *     than its limit
  * @param predecessor only jobs that run after this one
  */
+@RecordBuilder
 public record JobQuery(
     Set<JobStatus> statuses,
     @Nullable Boolean isRetried,
@@ -66,8 +68,13 @@ public record JobQuery(
   }
 
   /** A builder that begins with the single jobs of all clients, in pages of at most this many. */
-  public static Builder builder(int limit) {
-    return new Builder(limit);
+  public static JobQueryBuilder builder(int limit) {
+    return JobQueryBuilder.builder()
+        .limit(limit)
+        .statuses(Set.of())
+        .labels(Map.of())
+        .scope(new Scope.Jobs())
+        .caller(Caller.ADMINISTRATOR);
   }
 
   public JobQuery {
@@ -105,124 +112,5 @@ public record JobQuery(
       // A child that a retry has adopted still names its first parent.
       case Scope.ChildrenOf _ -> spec.parent() != null;
     };
-  }
-
-  /** Sets conditions by name, so that a caller names only those that it cares about. */
-  public static final class Builder {
-    private final int limit;
-    private Set<JobStatus> statuses = Set.of();
-    private @Nullable Boolean isRetried;
-    private @Nullable WorkType type;
-    private Map<String, String> labels = Map.of();
-    private @Nullable PeerId worker;
-    private @Nullable Instant submittedAfter;
-    private @Nullable Instant submittedBefore;
-    private @Nullable JobId before;
-    private Scope scope = new Scope.Jobs();
-    private Caller caller = Caller.ADMINISTRATOR;
-    private @Nullable String submitter;
-    private @Nullable String concurrencyKey;
-    private @Nullable Boolean isRetrying;
-    private @Nullable String error;
-    private @Nullable JobId predecessor;
-
-    private Builder(int limit) {
-      this.limit = limit;
-    }
-
-    public Builder statuses(Set<JobStatus> statuses) {
-      this.statuses = statuses;
-      return this;
-    }
-
-    public Builder isRetried(@Nullable Boolean isRetried) {
-      this.isRetried = isRetried;
-      return this;
-    }
-
-    public Builder type(@Nullable WorkType type) {
-      this.type = type;
-      return this;
-    }
-
-    public Builder labels(Map<String, String> labels) {
-      this.labels = labels;
-      return this;
-    }
-
-    public Builder worker(@Nullable PeerId worker) {
-      this.worker = worker;
-      return this;
-    }
-
-    public Builder submittedAfter(@Nullable Instant submittedAfter) {
-      this.submittedAfter = submittedAfter;
-      return this;
-    }
-
-    public Builder submittedBefore(@Nullable Instant submittedBefore) {
-      this.submittedBefore = submittedBefore;
-      return this;
-    }
-
-    public Builder before(@Nullable JobId before) {
-      this.before = before;
-      return this;
-    }
-
-    public Builder scope(Scope scope) {
-      this.scope = scope;
-      return this;
-    }
-
-    public Builder caller(Caller caller) {
-      this.caller = caller;
-      return this;
-    }
-
-    public Builder submitter(@Nullable String submitter) {
-      this.submitter = submitter;
-      return this;
-    }
-
-    public Builder concurrencyKey(@Nullable String concurrencyKey) {
-      this.concurrencyKey = concurrencyKey;
-      return this;
-    }
-
-    public Builder isRetrying(@Nullable Boolean isRetrying) {
-      this.isRetrying = isRetrying;
-      return this;
-    }
-
-    public Builder error(@Nullable String error) {
-      this.error = error;
-      return this;
-    }
-
-    public Builder predecessor(@Nullable JobId predecessor) {
-      this.predecessor = predecessor;
-      return this;
-    }
-
-    public JobQuery build() {
-      return new JobQuery(
-          statuses,
-          isRetried,
-          type,
-          labels,
-          worker,
-          submittedAfter,
-          submittedBefore,
-          before,
-          limit,
-          scope,
-          caller,
-          submitter,
-          concurrencyKey,
-          isRetrying,
-          error,
-          predecessor);
-    }
   }
 }

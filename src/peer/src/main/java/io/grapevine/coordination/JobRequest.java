@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.ListTypes;
+import io.grapevine.job.OptionRules;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.peer.PeerId;
@@ -70,13 +71,7 @@ public record JobRequest(
 
   /** The same request with its defaults among its options. */
   public JobRequest completed() {
-    return withOptions(
-        options.toBuilder()
-            .maxAttempts((options.maxAttempts() == null ? defaults : options).maxAttempts())
-            .backoff((options.backoff() == null ? defaults : options).backoff())
-            .attemptTimeout(
-                (options.attemptTimeout() == null ? defaults : options).attemptTimeout())
-            .build());
+    return withOptions(OptionRules.withDefaults(options, defaults));
   }
 
   /** Whether the request is for a batch: its payload has one item per line. */

@@ -4,8 +4,10 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.OptionRules;
 import io.grapevine.job.Outcome;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -58,18 +60,7 @@ public record Retries(JobReader store) {
    */
   public <T> T retry(Job dead, JobOptions changes, Function<JobRequest, T> submit)
       throws NotRetriedException {
-    JobRequest request = requestFor(dead);
-    JobOptions own = request.options();
-    T retry =
-        submit.apply(
-            request.withOptions(
-                own.toBuilder()
-                    .timeout((changes.timeout() == null ? own : changes).timeout())
-                    .attemptTimeout(
-                        (changes.attemptTimeout() == null ? own : changes).attemptTimeout())
-                    .maxAttempts((changes.maxAttempts() == null ? own : changes).maxAttempts())
-                    .backoff((changes.backoff() == null ? own : changes).backoff())
-                    .build()));
+    T retry = submit.apply(requestFor(dead, changes));
     Set<JobId> retried = new HashSet<>();
     Deque<JobId> open = new ArrayDeque<>(List.of(dead.id()));
     while (!open.isEmpty()) {
@@ -103,7 +94,7 @@ public record Retries(JobReader store) {
       return false;
     }
     try {
-      var _ = submit.apply(requestFor(job));
+      var _ = submit.apply(requestFor(job, JobOptions.DEFAULTS));
       return true;
     } catch (NotRetriedException _) {
       return false; // If another of its predecessors is still dead, the retry of that one comes
@@ -111,7 +102,7 @@ public record Retries(JobReader store) {
     }
   }
 
-  private JobRequest requestFor(Job dead) throws NotRetriedException {
+  private JobRequest requestFor(Job dead, JobOptions changes) throws NotRetriedException {
     JobSpec job = dead.spec();
     require(
         dead.status().isDead(),
@@ -129,20 +120,18 @@ public record Retries(JobReader store) {
         !store.files().isAnyGone(job.id(), payload) || store.retriedBy(job.id()).isPresent(),
         "A file of the job was deleted to make room. Submit the job again.");
     JobOptions options =
-        withPredecessors(dead)
+        withPredecessors(dead, OptionRules.forRetry(job.options(), changes))
             .payloadFrom(sourceOf(job, payload))
 
             // A job that was made due early must not wait for its time again.
             .runAt(dead.attempts().isEmpty() ? job.options().runAt() : null)
-            .delay(null)
-            .uniqueKey(null)
             .retryOf(job.id())
             .build();
     return new JobRequest(job.type(), payload, options, job.client(), null);
   }
 
-  private JobOptions.Builder withPredecessors(Job dead) throws NotRetriedException {
-    JobOptions options = dead.spec().options();
+  private JobOptionsBuilder withPredecessors(Job dead, JobOptions options)
+      throws NotRetriedException {
     // Only a cancellation ends a job that still waits for its predecessors.
     boolean hasPassed = dead.status() != JobStatus.CANCELLED || !dead.attempts().isEmpty();
     List<JobId> after = new ArrayList<>();

@@ -10,6 +10,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.Priority;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.selection.Comparison;
@@ -44,7 +45,7 @@ class FingerprintTest {
   @Test
   void fingerprintOfTheOptionsOfTheFirstReleaseNeverChanges() {
     Duration minute = Duration.ofMinutes(1);
-    JobOptions.Builder all =
+    JobOptionsBuilder all =
         JobOptions.builder()
             .timeout(minute)
             .labels(Map.of("a", "b"))
@@ -78,7 +79,7 @@ class FingerprintTest {
     assertThat(of(JobOptions.builder().uniqueKey("null"))).isNotEqualTo(of(JobOptions.builder()));
   }
 
-  private static Digest of(JobOptions.Builder options) {
+  private static Digest of(JobOptionsBuilder options) {
     return new JobRequest(JobSamples.ECHO, PAYLOAD, options.build(), "ada", "key").fingerprint();
   }
 }

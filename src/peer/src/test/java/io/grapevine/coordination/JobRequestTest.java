@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import io.grapevine.job.Delivery;
 import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.Priority;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
@@ -41,7 +42,7 @@ class JobRequestTest {
 
   @Test
   void keyDependsOnEachOption() {
-    Stream<JobOptions.Builder> all =
+    Stream<JobOptionsBuilder> all =
         Stream.of(
             JobOptions.builder(),
             JobOptions.builder().timeout(Duration.ofSeconds(1)),

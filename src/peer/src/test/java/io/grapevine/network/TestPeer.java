@@ -32,9 +32,9 @@ import io.grapevine.storage.jobs.JobStores;
 import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
-import io.grapevine.testing.PeerComponentsBuilder;
 import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Settings;
+import io.grapevine.testing.TestComponents;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -64,20 +64,17 @@ public final class TestPeer implements AutoCloseable {
 
   private Runnable closeStore = () -> {};
 
-  private TestPeer(Networks networks, UnaryOperator<PeerComponentsBuilder> change)
-      throws IOException {
+  private TestPeer(Networks networks, UnaryOperator<TestComponents> change) throws IOException {
     this(networks, Networks.config(), change);
   }
 
-  private TestPeer(
-      Networks networks, NetworkConfig config, UnaryOperator<PeerComponentsBuilder> change)
+  private TestPeer(Networks networks, NetworkConfig config, UnaryOperator<TestComponents> change)
       throws IOException {
     network = networks.start();
     folder = config.folder();
     PeerNetwork watched = new PeerNetwork(network.host(), new WatchedGossip(), network.discovery());
     exchange = new Libp2pJobNetwork(watched, config, new Complaints(), JobTracing.NONE);
-    PeerComponentsBuilder setup =
-        new PeerComponentsBuilder(exchange, new InMemoryJobStore(), new EmptyCatalog());
+    TestComponents setup = new TestComponents(exchange, new InMemoryJobStore(), new EmptyCatalog());
     coordination =
         PeerCoordination.start(change.apply(setup.bounds(draining(DRAIN_LIMIT))).build());
     network.discovery().ifPresent(discovery -> discovery.start(new Complaints()::peerDialled));
@@ -142,14 +139,13 @@ public final class TestPeer implements AutoCloseable {
   }
 
   /** A peer that is set up otherwise. */
-  public static TestPeer of(Networks networks, UnaryOperator<PeerComponentsBuilder> change)
+  public static TestPeer of(Networks networks, UnaryOperator<TestComponents> change)
       throws IOException {
     return new TestPeer(networks, change);
   }
 
   /** A peer whose files arrive in this folder. */
-  static TestPeer of(
-      KeyPair identity, FileFolder folder, UnaryOperator<PeerComponentsBuilder> change)
+  static TestPeer of(KeyPair identity, FileFolder folder, UnaryOperator<TestComponents> change)
       throws IOException {
     TestPeer peer = new TestPeer(() -> Networks.own(identity), Networks.config(folder), change);
     folder.addPeer(peer.coordination::usesFilesOf);
@@ -157,7 +153,7 @@ public final class TestPeer implements AutoCloseable {
   }
 
   /** A peer with a temporary SQLite file, which batches need. */
-  public static TestPeer withStore(UnaryOperator<PeerComponentsBuilder> change) throws IOException {
+  public static TestPeer withStore(UnaryOperator<TestComponents> change) throws IOException {
     KeyPair identity = KeyPair.generate(new SecureRandom());
     Database database = Database.open(DatabaseConfig.of("memory"));
     SqlJobStore store =

@@ -3,6 +3,7 @@ package io.grapevine.job;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What a client chooses for a job besides its type and payload. The value is read once and carried
- * whole, from the request to the store.
+ * whole, from the request to the store. Each option needs a line in {@link OptionRules}.
  *
  * @param timeout for the whole job, from when it first becomes due to its outcome; absent in a
  *     request for the default of the requester
@@ -45,6 +46,7 @@ import org.jspecify.annotations.Nullable;
  * @param trace of the submitter; absent if it had none
  * @param retryOf the finished job that this one repeats. Only the requester sets it
  */
+@RecordBuilder
 public record JobOptions(
     @Nullable Duration timeout,
     Map<String, String> labels,
@@ -128,200 +130,17 @@ public record JobOptions(
   }
 
   /** A builder that begins with the defaults. */
-  public static Builder builder() {
-    return new Builder();
+  public static JobOptionsBuilder builder() {
+    return JobOptionsBuilder.builder()
+        .labels(Map.of())
+        .delivery(Delivery.AT_LEAST_ONCE)
+        .requirements(Requirements.NONE)
+        .priority(Priority.NORMAL)
+        .workers(Set.of());
   }
 
   /** A builder that begins with these options. */
-  public Builder toBuilder() {
-    return builder()
-        .timeout(timeout)
-        .labels(labels)
-        .maxAttempts(maxAttempts)
-        .delivery(delivery)
-        .requirements(requirements)
-        .policy(policy)
-        .priority(priority)
-        .attemptTimeout(attemptTimeout)
-        .workers(workers)
-        .preferredWorker(preferredWorker)
-        .readers(readers)
-        .callback(callback)
-        .runAt(runAt)
-        .delay(delay)
-        .backoff(backoff)
-        .concurrency(concurrency)
-        .after(after)
-        .afterAny(afterAny)
-        .uniqueKey(uniqueKey)
-        .payloadFrom(payloadFrom)
-        .trace(trace)
-        .retryOf(retryOf);
-  }
-
-  /** Sets options by name, so that a caller names only those that it cares about. */
-  public static final class Builder {
-    private @Nullable Duration timeout;
-    private Map<String, String> labels = Map.of();
-    private @Nullable Integer maxAttempts;
-    private Delivery delivery = Delivery.AT_LEAST_ONCE;
-    private Requirements requirements = Requirements.NONE;
-    private @Nullable SelectionPolicy policy;
-    private Priority priority = Priority.NORMAL;
-    private @Nullable Duration attemptTimeout;
-    private Set<PeerId> workers = Set.of();
-    private @Nullable PeerId preferredWorker;
-    private @Nullable List<Client> readers;
-    private @Nullable String callback;
-
-    private @Nullable Instant runAt;
-    private @Nullable Duration delay;
-    private @Nullable BackoffPolicy backoff;
-    private @Nullable Concurrency concurrency;
-    private @Nullable List<JobId> after;
-    private @Nullable List<JobId> afterAny;
-    private @Nullable String uniqueKey;
-    private @Nullable JobId payloadFrom;
-    private @Nullable TraceParent trace;
-    private @Nullable JobId retryOf;
-
-    private Builder() {}
-
-    public Builder timeout(@Nullable Duration timeout) {
-      this.timeout = timeout;
-      return this;
-    }
-
-    public Builder labels(Map<String, String> labels) {
-      this.labels = labels;
-      return this;
-    }
-
-    public Builder maxAttempts(@Nullable Integer maxAttempts) {
-      this.maxAttempts = maxAttempts;
-      return this;
-    }
-
-    public Builder delivery(Delivery delivery) {
-      this.delivery = delivery;
-      return this;
-    }
-
-    public Builder requirements(Requirements requirements) {
-      this.requirements = requirements;
-      return this;
-    }
-
-    public Builder policy(@Nullable SelectionPolicy policy) {
-      this.policy = policy;
-      return this;
-    }
-
-    public Builder priority(Priority priority) {
-      this.priority = priority;
-      return this;
-    }
-
-    public Builder attemptTimeout(@Nullable Duration attemptTimeout) {
-      this.attemptTimeout = attemptTimeout;
-      return this;
-    }
-
-    public Builder workers(Set<PeerId> workers) {
-      this.workers = workers;
-      return this;
-    }
-
-    public Builder preferredWorker(@Nullable PeerId preferredWorker) {
-      this.preferredWorker = preferredWorker;
-      return this;
-    }
-
-    public Builder readers(@Nullable List<Client> readers) {
-      this.readers = readers;
-      return this;
-    }
-
-    public Builder callback(@Nullable String callback) {
-      this.callback = callback;
-      return this;
-    }
-
-    public Builder runAt(@Nullable Instant runAt) {
-      this.runAt = runAt;
-      return this;
-    }
-
-    public Builder delay(@Nullable Duration delay) {
-      this.delay = delay;
-      return this;
-    }
-
-    public Builder backoff(@Nullable BackoffPolicy backoff) {
-      this.backoff = backoff;
-      return this;
-    }
-
-    public Builder concurrency(@Nullable Concurrency concurrency) {
-      this.concurrency = concurrency;
-      return this;
-    }
-
-    public Builder after(@Nullable List<JobId> after) {
-      this.after = after;
-      return this;
-    }
-
-    public Builder afterAny(@Nullable List<JobId> afterAny) {
-      this.afterAny = afterAny;
-      return this;
-    }
-
-    public Builder uniqueKey(@Nullable String uniqueKey) {
-      this.uniqueKey = uniqueKey;
-      return this;
-    }
-
-    public Builder payloadFrom(@Nullable JobId payloadFrom) {
-      this.payloadFrom = payloadFrom;
-      return this;
-    }
-
-    public Builder trace(@Nullable TraceParent trace) {
-      this.trace = trace;
-      return this;
-    }
-
-    public Builder retryOf(@Nullable JobId retryOf) {
-      this.retryOf = retryOf;
-      return this;
-    }
-
-    /** Builds the options, which the record's constructor validates. */
-    public JobOptions build() {
-      return new JobOptions(
-          timeout,
-          labels,
-          maxAttempts,
-          delivery,
-          requirements,
-          policy,
-          priority,
-          attemptTimeout,
-          workers,
-          preferredWorker,
-          readers,
-          callback,
-          runAt,
-          delay,
-          backoff,
-          concurrency,
-          after,
-          afterAny,
-          uniqueKey,
-          payloadFrom,
-          trace,
-          retryOf);
-    }
+  public JobOptionsBuilder toBuilder() {
+    return JobOptionsBuilder.builder(this);
   }
 }

@@ -10,6 +10,7 @@ import io.grapevine.job.AttemptId;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.selection.ChoiceReason;
 import io.grapevine.job.selection.SelectionPolicy;
@@ -117,7 +118,7 @@ class ClaimTest {
     return grant(place).award(new AttemptId(SAMPLE.id(), 1), NOW);
   }
 
-  private static Recovered storedWith(UnaryOperator<JobOptions.Builder> change) {
+  private static Recovered storedWith(UnaryOperator<JobOptionsBuilder> change) {
     JobOptions options = change.apply(SAMPLE.options().toBuilder()).build();
     return stored(new JobSpec(SAMPLE.id(), SAMPLE.type(), SAMPLE.payload(), options, null, "ada"));
   }

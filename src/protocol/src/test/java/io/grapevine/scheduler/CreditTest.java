@@ -9,6 +9,7 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.StartBudget;
@@ -143,7 +144,7 @@ class CreditTest {
 
   @ParameterizedTest
   @MethodSource("optionsThatForbidHolding")
-  void jobThatMustNotWaitAtAWorkerIsNeverHeld(UnaryOperator<JobOptions.Builder> change) {
+  void jobThatMustNotWaitAtAWorkerIsNeverHeld(UnaryOperator<JobOptionsBuilder> change) {
     fixture.worker(1, 1, SHORT);
     submit(1, 30, change);
     fixture.run(SECOND);
@@ -151,7 +152,7 @@ class CreditTest {
     assertThat(heldJobs()).isEmpty();
   }
 
-  static List<UnaryOperator<JobOptions.Builder>> optionsThatForbidHolding() {
+  static List<UnaryOperator<JobOptionsBuilder>> optionsThatForbidHolding() {
     return List.of(
         options -> options.delivery(Delivery.AT_MOST_ONCE),
         options -> options.maxAttempts(1),
@@ -334,7 +335,7 @@ class CreditTest {
     return job.confirmed(1);
   }
 
-  private void submit(int first, int last, UnaryOperator<JobOptions.Builder> change) {
+  private void submit(int first, int last, UnaryOperator<JobOptionsBuilder> change) {
     for (int number = first; number <= last; number++) {
       JobSpec plain = JobSamples.spec(number, 3, Delivery.AT_LEAST_ONCE);
       JobOptions options = change.apply(plain.options().toBuilder()).build();

@@ -9,7 +9,7 @@ import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobEvent;
-import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.StartBudget;
@@ -329,20 +329,20 @@ class PatienceTest {
     return Duration.between(from, job.untilPatienceEnds().now);
   }
 
-  private static JobOptions.Builder options() {
+  private static JobOptionsBuilder options() {
     return JobSamples.spec(1, 3, Delivery.AT_LEAST_ONCE).options().toBuilder().timeout(DAY);
   }
 
-  private static JobSpec spec(JobOptions.Builder options) {
+  private static JobSpec spec(JobOptionsBuilder options) {
     return new JobSpec(
         JobSamples.job(1), ECHO, JobSamples.content("payload"), options.build(), null, "ada");
   }
 
-  private static JobFixture running(JobOptions.Builder options) {
+  private static JobFixture running(JobOptionsBuilder options) {
     return JobFixture.of(spec(options)).award(1).confirmed(1);
   }
 
-  private static JobFixture overdue(JobOptions.Builder options) {
+  private static JobFixture overdue(JobOptionsBuilder options) {
     return running(options).untilPatienceEnds();
   }
 

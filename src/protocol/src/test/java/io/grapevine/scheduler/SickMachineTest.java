@@ -9,7 +9,7 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent.ContactChanged;
-import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.message.DeclineReason;
@@ -111,11 +111,11 @@ class SickMachineTest {
         .toList();
   }
 
-  private static JobOptions.Builder options() {
+  private static JobOptionsBuilder options() {
     return JobSamples.OPTIONS.toBuilder().timeout(Duration.ofDays(30));
   }
 
-  private static JobFixture job(JobOptions.Builder options) {
+  private static JobFixture job(JobOptionsBuilder options) {
     return JobFixture.of(
         new JobSpec(
             JobSamples.job(1),

@@ -15,13 +15,12 @@ import io.grapevine.coordination.Cron;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.job.BackoffPolicy;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.JobOptions;
+import io.grapevine.job.OptionRules;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.selection.Requirements;
 import io.grapevine.limits.Comparables;
 import io.grapevine.starter.settings.JobProperties;
 import io.grapevine.starter.settings.StartupException;
@@ -329,17 +328,7 @@ final class MethodHandler implements WorkHandler {
 
   private static Child childOf(JobBuilder job, boolean isLast, @Nullable String resultsIn) {
     JobRequest request = ((PeerJobBuilder) job).asChild().completed();
-    JobOptions others =
-        request.options().toBuilder()
-            .timeout(null)
-            .attemptTimeout(null)
-            .delay(null)
-            .maxAttempts(null)
-            .backoff(null)
-            .delivery(Delivery.AT_LEAST_ONCE)
-            .requirements(Requirements.NONE)
-            .build();
-    if (!others.equals(JobOptions.DEFAULTS)
+    if (!OptionRules.mayBeListed(request.options())
         || request.idempotencyKey() != null
         || request.isBatch()) {
       throw WorkException.permanent(

@@ -8,7 +8,7 @@ import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.coordination.machine.LoadProbe;
 import io.grapevine.coordination.machine.MachineLoad;
 import io.grapevine.coordination.machine.MonotonicClock;
-import io.grapevine.coordination.peer.PeerComponents;
+import io.grapevine.coordination.peer.PeerComponentsBuilder;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.coordination.peer.Schedules;
 import io.grapevine.job.Version;
@@ -193,23 +193,24 @@ final class PeerFactory {
     CallbackAdmission callbacks = callbacks(backend, host, roles);
     PeerCoordination coordination =
         PeerCoordination.start(
-            new PeerComponents(
-                exchange,
-                backend.jobs(),
-                ledger,
-                catalog,
-                work,
-                runner,
-                jobs.toConfig(roles.contains(Role.REQUESTER), backend.jobs().isDurable()),
-                observers.coordination(),
-                probe,
-                new MonotonicClock(clock),
-                new SecureRandom(),
-                Version.CURRENT,
-                names,
-                persistence.results(identity.peerId()),
-                observers.tracing(),
-                callbacks));
+            PeerComponentsBuilder.builder()
+                .network(exchange)
+                .store(backend.jobs())
+                .ledger(ledger)
+                .catalog(catalog)
+                .worker(work)
+                .runner(runner)
+                .bounds(jobs.toConfig(roles.contains(Role.REQUESTER), backend.jobs().isDurable()))
+                .listeners(observers.coordination())
+                .probe(probe)
+                .clock(new MonotonicClock(clock))
+                .random(new SecureRandom())
+                .version(Version.CURRENT)
+                .names(names)
+                .results(persistence.results(identity.peerId()))
+                .tracing(observers.tracing())
+                .callbacks(callbacks)
+                .build());
     folder.addPeer(coordination::usesFilesOf);
     Schedules schedules = new Schedules(backend.schedules(), coordination, clock);
 

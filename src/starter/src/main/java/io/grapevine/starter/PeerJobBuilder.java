@@ -13,6 +13,7 @@ import io.grapevine.job.Client;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.Labels;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
@@ -34,7 +35,7 @@ import org.springframework.util.Assert;
 final class PeerJobBuilder implements JobBuilder {
   private final PeerJobClient client;
   private final JobRequest defaults;
-  private final JobOptions.Builder options;
+  private final JobOptionsBuilder options;
   private final Map<String, String> labels = new HashMap<>();
   private final List<Requirement> hard = new ArrayList<>();
   private final List<Requirement> soft = new ArrayList<>();

@@ -5,7 +5,6 @@ import io.grapevine.coordination.ChildPolicy;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JobStore;
-import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.StoreFault;
@@ -214,8 +213,12 @@ public final class Admission {
   JobSpec jobFor(JobRequest request) {
     JobOptions traced =
         request.options().toBuilder().trace(components.tracing().current().orElse(null)).build();
-    Queues.Defaults defaults = store.defaultsOf(request.type());
-    return rules.spec(rules.withDefaults(request.withOptions(traced), defaults), nextId());
+    return jobWithOwnTrace(request.withOptions(traced));
+  }
+
+  /** Like {@link #jobFor}, but the job does not join the trace of the calling thread. */
+  JobSpec jobWithOwnTrace(JobRequest request) {
+    return rules.spec(rules.withDefaults(request, store.defaultsOf(request.type())), nextId());
   }
 
   JobId nextId() {

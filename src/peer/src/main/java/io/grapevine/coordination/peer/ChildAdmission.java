@@ -9,6 +9,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.OptionRules;
 import io.grapevine.job.Outcome;
 import java.util.HashMap;
 import java.util.List;
@@ -47,35 +48,21 @@ record ChildAdmission(
 
   @Override
   public JobEvent.Submitted entry(JobSpec parent, Child child) {
-    JobSpec job = admission.jobFor(request(parent, child));
-    // A trace with a span for each item would be of no use.
-    JobOptions options =
-        job.options().toBuilder().trace(parent.isBatch() ? null : parent.options().trace()).build();
+    JobSpec job = admission.jobWithOwnTrace(request(parent, child));
     return admission.entry(
-        new JobSpec(job.id(), job.type(), job.payload(), options, parent.id(), job.client()));
+        new JobSpec(job.id(), job.type(), job.payload(), job.options(), parent.id(), job.client()));
   }
 
   private static JobRequest request(JobSpec parent, Child child) {
-    JobOptions own = parent.options();
+    JobOptions own = OptionRules.forChild(child.options(), parent);
     Map<String, String> labels = new HashMap<>(own.labels());
     labels.remove(Schedule.LABEL);
-    JobOptions.Builder options =
-        child.options().toBuilder()
-            .priority(own.priority())
-            .labels(labels)
-            .readers(own.readers())
-            .workers(own.workers());
-    if (parent.isBatch()) {
-      options
-          .attemptTimeout(own.attemptTimeout())
-          .maxAttempts(own.maxAttempts())
-          .backoff(own.backoff())
-          .delivery(own.delivery())
-          .requirements(own.requirements())
-          .policy(own.policy())
-          .preferredWorker(own.preferredWorker());
-    }
-    return new JobRequest(child.type(), child.payload(), options.build(), parent.client(), null);
+    return new JobRequest(
+        child.type(),
+        child.payload(),
+        own.toBuilder().labels(labels).build(),
+        parent.client(),
+        null);
   }
 
   @Override

@@ -14,11 +14,12 @@ import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.worker.WorkerConfig;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * The parts of one peer.
+ * The parts of one peer. Its builder is staged, so a missing part is a compile error.
  *
  * @param network exchanges messages with other peers; closed with the peer
  * @param store keeps the peer's jobs
@@ -38,6 +39,8 @@ import java.util.random.RandomGenerator;
  * @param tracing gives a new job the trace of its submitter
  * @param callbacks checks the callbacks of new jobs
  */
+@RecordBuilder
+@RecordBuilder.Options(builderMode = RecordBuilder.BuilderMode.STAGED)
 public record PeerComponents(
     JobNetwork network,
     JobStore store,

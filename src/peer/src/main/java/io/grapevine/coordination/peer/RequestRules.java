@@ -21,6 +21,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.ListTypes;
+import io.grapevine.job.OptionRules;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
@@ -257,7 +258,7 @@ final class RequestRules {
       return request;
     }
     JobOptions defaults =
-        request.defaults().toBuilder()
+        JobOptions.builder()
             .attemptTimeout(
                 queue.attemptTimeout() == null
                     ? null
@@ -268,13 +269,7 @@ final class RequestRules {
                     : Math.min(queue.maxAttempts(), config.maxAttempts()))
             .backoff(queue.backoff())
             .build();
-    return new JobRequest(
-        request.type(),
-        request.payload(),
-        request.completed().options(),
-        request.client(),
-        request.idempotencyKey(),
-        defaults);
+    return request.withOptions(OptionRules.withDefaults(request.completed().options(), defaults));
   }
 
   /** The job for a valid request, with the defaults and with what its payload requires. */

@@ -23,6 +23,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.OptionRules;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Usage;
@@ -50,7 +51,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.core.RowMapper;
@@ -478,23 +478,11 @@ final class Parent {
         .options();
   }
 
-  /**
-   * An option that the retry of a parent has changed applies to the children that run again, too.
-   */
   private Child retried(Child child, @Nullable Job before, JobOptions earlier) {
-    JobOptions now = spec.options();
     JobOptions own = before == null ? child.options() : before.spec().options();
     JobOptions options =
-        child.options().toBuilder()
+        OptionRules.forChildOfRetry(child.options(), own, earlier, spec.options()).toBuilder()
             .retryOf(before == null ? null : before.id())
-            .timeout((Objects.equals(now.timeout(), earlier.timeout()) ? own : now).timeout())
-            .attemptTimeout(
-                (Objects.equals(now.attemptTimeout(), earlier.attemptTimeout()) ? own : now)
-                    .attemptTimeout())
-            .maxAttempts(
-                (Objects.equals(now.maxAttempts(), earlier.maxAttempts()) ? own : now)
-                    .maxAttempts())
-            .backoff((Objects.equals(now.backoff(), earlier.backoff()) ? own : now).backoff())
             .build();
     return new Child(child.type(), child.payload(), options);
   }

@@ -33,7 +33,7 @@ import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.DamagedSource;
 import io.grapevine.testing.JobSamples;
-import io.grapevine.testing.PeerComponentsBuilder;
+import io.grapevine.testing.TestComponents;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -271,7 +271,7 @@ class JobRecoveryTest {
     return start(Duration.ZERO, s -> s.store(jobStore));
   }
 
-  private PeerFixture start(Duration drainLimit, UnaryOperator<PeerComponentsBuilder> change) {
+  private PeerFixture start(Duration drainLimit, UnaryOperator<TestComponents> change) {
     PeerFixture bench = new PeerFixture(PeerFixture.bounds(10, drainLimit), change);
     benches.add(bench);
     return bench;

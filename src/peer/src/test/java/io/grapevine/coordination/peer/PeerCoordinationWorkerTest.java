@@ -39,9 +39,9 @@ import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.FakeResultStore;
 import io.grapevine.testing.JobSamples;
-import io.grapevine.testing.PeerComponentsBuilder;
 import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Settings;
+import io.grapevine.testing.TestComponents;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.StoredResult;
@@ -147,7 +147,7 @@ class PeerCoordinationWorkerTest {
     network.onStart = events -> events.workerEvent(award(last));
     var config = Settings.worker(Map.of(ECHO, attempts)).maxResultsDisk(1_000).config();
     var restarted =
-        new PeerComponentsBuilder(network, new InMemoryJobStore(), new HandlerCatalog(List.of()))
+        new TestComponents(network, new InMemoryJobStore(), new HandlerCatalog(List.of()))
             .worker(config, new FakeRunner())
             .bounds(PeerFixture.bounds(1, Duration.ZERO))
             .results(store);

@@ -28,10 +28,10 @@ import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.scheduler.queue.JobQueueLimits;
 import io.grapevine.testing.CoordinationSamples;
-import io.grapevine.testing.PeerComponentsBuilder;
 import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Randomised;
 import io.grapevine.testing.Settings;
+import io.grapevine.testing.TestComponents;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -59,15 +59,15 @@ final class PeerFixture implements AutoCloseable {
     this(bounds(1_000, drainLimit), setup -> setup);
   }
 
-  PeerFixture(CoordinationConfig bounds, UnaryOperator<PeerComponentsBuilder> change) {
+  PeerFixture(CoordinationConfig bounds, UnaryOperator<TestComponents> change) {
     this(new FakeNetwork(), bounds, change);
   }
 
   PeerFixture(
-      FakeNetwork network, CoordinationConfig bounds, UnaryOperator<PeerComponentsBuilder> change) {
+      FakeNetwork network, CoordinationConfig bounds, UnaryOperator<TestComponents> change) {
     this.network = network;
-    PeerComponentsBuilder setup =
-        new PeerComponentsBuilder(network, new InMemoryJobStore(), new NoCatalog())
+    TestComponents setup =
+        new TestComponents(network, new InMemoryJobStore(), new NoCatalog())
             .worker(
                 Settings.worker(Map.of(CoordinationSamples.ECHO, 2))
                     .reservation(RESERVATION)

@@ -14,6 +14,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
@@ -171,7 +172,7 @@ class RequestRulesTest {
         .startsWith("backoff must ");
   }
 
-  private JobSpec spec(JobOptions.Builder options) {
+  private JobSpec spec(JobOptionsBuilder options) {
     return admission.spec(
         CoordinationSamples.request("x").withOptions(options.build()), JobSamples.job(1));
   }
@@ -196,7 +197,7 @@ class RequestRulesTest {
         .startsWith("maxAttempts must ");
   }
 
-  private String error(JobOptions.Builder options, int size) {
+  private String error(JobOptionsBuilder options, int size) {
     Content payload = Content.of("a/b", new byte[size]);
     Submission answer = admit(new JobRequest(JobSamples.ECHO, payload, options.build(), "", null));
     return answer instanceof Submission.OutOfRange(String field, String detail)

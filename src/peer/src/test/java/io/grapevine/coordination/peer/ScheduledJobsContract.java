@@ -35,6 +35,7 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
@@ -352,7 +353,7 @@ abstract class ScheduledJobsContract {
     restart();
     JobId first = requester.submit(JobOptions.builder());
     for (int i = 0; i < 20; i++) {
-      for (JobOptions.Builder options :
+      for (JobOptionsBuilder options :
           List.of(JobOptions.builder(), at(MINUTE), key("k" + i, 1), after(first))) {
         requester.submit(unserved(options));
         requester.submit(options.workers(Set.of(peer(77))));
@@ -434,7 +435,7 @@ abstract class ScheduledJobsContract {
     await(() -> waitOf(job).filter(hold -> hold.reason() == Reason.WORKER).isPresent());
   }
 
-  private static JobRequest unserved(JobOptions.Builder options) {
+  private static JobRequest unserved(JobOptionsBuilder options) {
     return new JobRequest(UNSERVED, content("x"), options.build(), "ada", null);
   }
 
@@ -477,7 +478,7 @@ abstract class ScheduledJobsContract {
   void rateAppliesToDelayedAndKeyedJobs() {
     Size plenty = new Size(1_000, 1_000);
     restartWith(new StoreLimits(plenty, plenty, 1));
-    for (JobOptions.Builder options : List.of(at(YEAR.dividedBy(2)), key("k", 1))) {
+    for (JobOptionsBuilder options : List.of(at(YEAR.dividedBy(2)), key("k", 1))) {
       clock.jump(MINUTE);
       // The requester's own clock runs, so a slow machine may grant more than the first two.
       assertThat(Stream.generate(() -> requester.peer.submit(request("ada", options))).limit(20))
@@ -511,7 +512,7 @@ abstract class ScheduledJobsContract {
   }
 
   private void assertEveryKindIsRefused(String client, Class<? extends Submission> refusal) {
-    for (JobOptions.Builder options : List.of(JobOptions.builder(), at(HOUR), key("new", 1))) {
+    for (JobOptionsBuilder options : List.of(JobOptions.builder(), at(HOUR), key("new", 1))) {
       assertThat(requester.peer.submit(request(client, options))).isInstanceOf(refusal);
     }
   }
@@ -927,7 +928,7 @@ abstract class ScheduledJobsContract {
   }
 
   /** No jump of the clock may end its attempt, because the retry would be another start. */
-  static JobRequest mail(JobOptions.Builder options) {
+  static JobRequest mail(JobOptionsBuilder options) {
     return new JobRequest(MAIL, content("x"), options.attemptTimeout(YEAR).build(), "ada", null);
   }
 
@@ -979,23 +980,23 @@ abstract class ScheduledJobsContract {
     assertThat(skips.reason()).contains(reason);
   }
 
-  static JobOptions.Builder key(String key, int limit) {
+  static JobOptionsBuilder key(String key, int limit) {
     return JobOptions.builder().concurrency(new Concurrency(key, limit));
   }
 
-  JobOptions.Builder at(Duration fromNow) {
+  JobOptionsBuilder at(Duration fromNow) {
     return JobOptions.builder().runAt(clock.instant().plus(fromNow));
   }
 
-  private static JobOptions.Builder after(JobId... predecessors) {
+  private static JobOptionsBuilder after(JobId... predecessors) {
     return JobOptions.builder().after(List.of(predecessors));
   }
 
-  private static JobRequest request(String client, JobOptions.Builder options) {
+  private static JobRequest request(String client, JobOptionsBuilder options) {
     return new JobRequest(ECHO, content("x"), options.build(), client, null);
   }
 
-  private static JobRequest batch(JobOptions.Builder options) {
+  private static JobRequest batch(JobOptionsBuilder options) {
     Content item = Content.of(ListTypes.ITEMS, "1\n".getBytes(UTF_8));
     return new JobRequest(ECHO, item, options.build(), "ada", null);
   }
@@ -1180,7 +1181,7 @@ abstract class ScheduledJobsContract {
       };
     }
 
-    JobId submit(JobOptions.Builder options) {
+    JobId submit(JobOptionsBuilder options) {
       return submit(request("ada", options));
     }
 

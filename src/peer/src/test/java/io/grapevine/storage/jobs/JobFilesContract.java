@@ -20,6 +20,7 @@ import io.grapevine.job.FileList;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.ListTypes;
@@ -543,7 +544,7 @@ abstract class JobFilesContract {
     return new Child(TYPE, arguments, JobOptions.DEFAULTS, true, "results");
   }
 
-  private static JobOptions.Builder later() {
+  private static JobOptionsBuilder later() {
     return JobOptions.builder().delay(Duration.ofDays(1));
   }
 
@@ -557,7 +558,7 @@ abstract class JobFilesContract {
     return submit("ada", file(name), JobOptions.builder());
   }
 
-  JobId submit(String client, Content payload, JobOptions.Builder options) {
+  JobId submit(String client, Content payload, JobOptionsBuilder options) {
     return submit(new JobRequest(TYPE, payload, options.build(), client, null));
   }
 

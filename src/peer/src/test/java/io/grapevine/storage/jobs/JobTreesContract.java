@@ -26,6 +26,7 @@ import io.grapevine.job.FileEntry;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.ListTypes;
@@ -759,7 +760,7 @@ abstract class JobTreesContract {
     return submit(request(SPLIT, list, JobOptions.builder()));
   }
 
-  private JobId batch(String items, JobOptions.Builder options) {
+  private JobId batch(String items, JobOptionsBuilder options) {
     return submit(
         new JobRequest(
             ECHO,
@@ -774,7 +775,7 @@ abstract class JobTreesContract {
     return submit(new JobRequest(LOGIN, payload, JobOptions.DEFAULTS, "ada", null));
   }
 
-  private static JobRequest request(WorkType type, String text, JobOptions.Builder options) {
+  private static JobRequest request(WorkType type, String text, JobOptionsBuilder options) {
     Content payload = Content.of("text/plain", text.replace('\'', '"').getBytes(UTF_8));
     return new JobRequest(type, payload, options.build(), "ada", null);
   }

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.JobQueryBuilder;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.storage.sql.Database;
@@ -32,7 +33,7 @@ record PolledList(String name, String sql, List<Object> values) {
 
   static List<PolledList> all(Database database) {
     JobQuery.Scope children = new JobQuery.Scope.ChildrenOf(JOB);
-    Map<String, JobQuery.Builder> lists = new TreeMap<>();
+    Map<String, JobQueryBuilder> lists = new TreeMap<>();
     lists.put("latest", page());
     lists.put("older", page().before(new JobId(new UUID(1, 500))));
     lists.put("own", page().caller(Caller.local("ada")));
@@ -70,7 +71,7 @@ record PolledList(String name, String sql, List<Object> values) {
     return all;
   }
 
-  private static JobQuery.Builder page() {
+  private static JobQueryBuilder page() {
     return JobQuery.builder(50);
   }
 }

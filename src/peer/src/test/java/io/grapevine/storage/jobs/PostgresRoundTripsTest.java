@@ -10,7 +10,7 @@ import io.grapevine.coordination.JobStore;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
-import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.data.Digest;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
@@ -44,7 +44,7 @@ class PostgresRoundTripsTest {
     PREDECESSORS,
     ARRIVALS;
 
-    JobOptions.Builder apply(JobOptions.Builder options, int number) {
+    JobOptionsBuilder apply(JobOptionsBuilder options, int number) {
       return switch (this) {
         case UNIQUE_KEYS -> options.uniqueKey("u" + number);
         case CONCURRENCY_KEYS -> options.concurrency(new Concurrency("c" + number, 1));

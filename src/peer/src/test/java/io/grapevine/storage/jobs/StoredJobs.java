@@ -16,6 +16,7 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.ListTypes;
@@ -55,7 +56,7 @@ public final class StoredJobs {
   }
 
   static JobEvent.Submitted submitted(
-      int number, String client, UnaryOperator<JobOptions.Builder> options) {
+      int number, String client, UnaryOperator<JobOptionsBuilder> options) {
     JobSpec spec =
         new JobSpec(
             job(number),

@@ -23,7 +23,7 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /** Builds a peer that runs no work itself, unless {@link #worker} is called. */
-public final class PeerComponentsBuilder {
+public final class TestComponents {
   private final JobNetwork network;
   private WorkCatalog catalog;
   private JobStore store;
@@ -36,56 +36,56 @@ public final class PeerComponentsBuilder {
   private RandomGenerator random = new SecureRandom();
   private ResultStore results = new FakeResultStore();
 
-  public PeerComponentsBuilder(JobNetwork network, JobStore store, WorkCatalog catalog) {
+  public TestComponents(JobNetwork network, JobStore store, WorkCatalog catalog) {
     this.network = network;
     this.store = store;
     this.catalog = catalog;
   }
 
-  public PeerComponentsBuilder store(JobStore value) {
+  public TestComponents store(JobStore value) {
     store = value;
     return this;
   }
 
-  public PeerComponentsBuilder catalog(WorkCatalog value) {
+  public TestComponents catalog(WorkCatalog value) {
     catalog = value;
     return this;
   }
 
   /** Lets the peer run work of the types in the limits. */
-  public PeerComponentsBuilder worker(WorkerConfig limits, JobRunner by) {
+  public TestComponents worker(WorkerConfig limits, JobRunner by) {
     worker = limits;
     runner = by;
     return this;
   }
 
-  public PeerComponentsBuilder bounds(CoordinationConfig value) {
+  public TestComponents bounds(CoordinationConfig value) {
     bounds = value;
     return this;
   }
 
   /** Adds a listener. */
-  public PeerComponentsBuilder listener(CoordinationListener value) {
+  public TestComponents listener(CoordinationListener value) {
     listeners.add(value);
     return this;
   }
 
-  public PeerComponentsBuilder probe(LoadProbe value) {
+  public TestComponents probe(LoadProbe value) {
     probe = value;
     return this;
   }
 
-  public PeerComponentsBuilder clock(MonotonicClock value) {
+  public TestComponents clock(MonotonicClock value) {
     clock = value;
     return this;
   }
 
-  public PeerComponentsBuilder random(RandomGenerator value) {
+  public TestComponents random(RandomGenerator value) {
     random = value;
     return this;
   }
 
-  public PeerComponentsBuilder results(ResultStore value) {
+  public TestComponents results(ResultStore value) {
     results = value;
     return this;
   }

@@ -1,0 +1,154 @@
+package io.grapevine.job;
+
+import static io.grapevine.job.OptionRules.ChildSource.BATCH;
+import static io.grapevine.job.OptionRules.ChildSource.LIST;
+import static io.grapevine.job.OptionRules.ChildSource.PARENT;
+import static io.grapevine.job.OptionRules.InRetry.CHANGEABLE;
+import static io.grapevine.job.OptionRules.InRetry.DROPPED;
+import static io.grapevine.job.OptionRules.InRetry.KEPT;
+
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Merges the options of jobs. One table says for each option what a retry does with it, and where a
+ * child gets it from.
+ *
+ * <p>For example, {@code maxAttempts} is {@code CHANGEABLE, LIST, BATCH}. So a client may give a
+ * retry more attempts, a handler sets them for each child that it returns, and the items of a batch
+ * get those of the batch.
+ */
+public final class OptionRules {
+  /** What the retry of a dead job does with an option. */
+  enum InRetry {
+    KEPT,
+    /** It is kept, unless the client who retries the job gives another value. */
+    CHANGEABLE,
+    DROPPED
+  }
+
+  /** Where a child gets an option from. An option without a source concerns only the root. */
+  enum ChildSource {
+    /** The handler that returns the child may set it in its list. */
+    LIST,
+    /** A child that a handler has returned inherits it from its parent. */
+    PARENT,
+    /** An item inherits it from its batch. */
+    BATCH
+  }
+
+  private static final List<Rule<?>> RULES =
+      List.of(
+          rule(JobOptions::timeout, JobOptionsBuilder::timeout, CHANGEABLE, LIST),
+          rule(JobOptions::labels, JobOptionsBuilder::labels, KEPT, PARENT, BATCH),
+          rule(JobOptions::maxAttempts, JobOptionsBuilder::maxAttempts, CHANGEABLE, LIST, BATCH),
+          rule(JobOptions::delivery, JobOptionsBuilder::delivery, KEPT, LIST, BATCH),
+          rule(JobOptions::requirements, JobOptionsBuilder::requirements, KEPT, LIST, BATCH),
+          rule(JobOptions::policy, JobOptionsBuilder::policy, KEPT, BATCH),
+          rule(JobOptions::priority, JobOptionsBuilder::priority, KEPT, PARENT, BATCH),
+          rule(
+              JobOptions::attemptTimeout,
+              JobOptionsBuilder::attemptTimeout,
+              CHANGEABLE,
+              LIST,
+              BATCH),
+          rule(JobOptions::workers, JobOptionsBuilder::workers, KEPT, PARENT, BATCH),
+          rule(JobOptions::preferredWorker, JobOptionsBuilder::preferredWorker, KEPT, BATCH),
+          rule(JobOptions::readers, JobOptionsBuilder::readers, KEPT, PARENT, BATCH),
+          rule(JobOptions::callback, JobOptionsBuilder::callback, KEPT),
+          rule(JobOptions::runAt, JobOptionsBuilder::runAt, KEPT),
+          rule(JobOptions::delay, JobOptionsBuilder::delay, DROPPED, LIST),
+          rule(JobOptions::backoff, JobOptionsBuilder::backoff, CHANGEABLE, LIST, BATCH),
+          rule(JobOptions::concurrency, JobOptionsBuilder::concurrency, KEPT),
+          rule(JobOptions::after, JobOptionsBuilder::after, KEPT),
+          rule(JobOptions::afterAny, JobOptionsBuilder::afterAny, KEPT),
+          rule(JobOptions::uniqueKey, JobOptionsBuilder::uniqueKey, DROPPED),
+          rule(JobOptions::payloadFrom, JobOptionsBuilder::payloadFrom, KEPT),
+          // A trace with a span for each item of a batch would be of no use.
+          rule(JobOptions::trace, JobOptionsBuilder::trace, DROPPED, PARENT),
+          rule(JobOptions::retryOf, JobOptionsBuilder::retryOf, DROPPED));
+
+  private record Rule<T extends @Nullable Object>(
+      Function<JobOptions, T> getter,
+      BiConsumer<JobOptionsBuilder, T> setter,
+      InRetry inRetry,
+      Set<ChildSource> sources) {
+    boolean differs(JobOptions one, JobOptions other) {
+      return !Objects.equals(getter.apply(one), getter.apply(other));
+    }
+
+    boolean isSetIn(JobOptions options) {
+      return differs(options, JobOptions.DEFAULTS);
+    }
+
+    void copy(JobOptions from, JobOptionsBuilder to) {
+      setter.accept(to, getter.apply(from));
+    }
+  }
+
+  private OptionRules() {}
+
+  private static <T extends @Nullable Object> Rule<T> rule(
+      Function<JobOptions, T> getter,
+      BiConsumer<JobOptionsBuilder, T> setter,
+      InRetry inRetry,
+      ChildSource... sources) {
+    return new Rule<>(getter, setter, inRetry, Set.of(sources));
+  }
+
+  /** Fills in each option that is not set. */
+  public static JobOptions withDefaults(JobOptions own, JobOptions defaults) {
+    return defaults.equals(JobOptions.DEFAULTS)
+        ? own
+        : merge(rule -> rule.isSetIn(own) ? own : defaults);
+  }
+
+  /** Whether a handler may give a child these options. */
+  public static boolean mayBeListed(JobOptions child) {
+    return RULES.stream().allMatch(rule -> rule.sources().contains(LIST) || !rule.isSetIn(child));
+  }
+
+  /** Adds what a child inherits from its parent, which may be a batch. */
+  public static JobOptions forChild(JobOptions own, JobSpec parent) {
+    ChildSource source = parent.isBatch() ? BATCH : PARENT;
+    return merge(rule -> rule.sources().contains(source) ? parent.options() : own);
+  }
+
+  /** The options for the retry of a dead job, with the changes that its client has asked for. */
+  public static JobOptions forRetry(JobOptions dead, JobOptions changes) {
+    return merge(
+        rule ->
+            switch (rule.inRetry()) {
+              case KEPT -> dead;
+              case CHANGEABLE -> rule.isSetIn(changes) ? changes : dead;
+              case DROPPED -> JobOptions.DEFAULTS;
+            });
+  }
+
+  /**
+   * The options of a child that runs again because its parent was retried. What that retry has
+   * changed applies to the child too, and so does what earlier retries have changed.
+   *
+   * @param listed the child's options in the list
+   * @param lastRun the options with which the child has last run, or else those in the list
+   */
+  public static JobOptions forChildOfRetry(
+      JobOptions listed, JobOptions lastRun, JobOptions deadParent, JobOptions retry) {
+    return merge(
+        rule ->
+            switch (rule.inRetry()) {
+              case KEPT, DROPPED -> listed;
+              case CHANGEABLE -> rule.differs(retry, deadParent) ? retry : lastRun;
+            });
+  }
+
+  private static JobOptions merge(Function<Rule<?>, JobOptions> source) {
+    JobOptionsBuilder merged = JobOptions.builder();
+    RULES.forEach(rule -> rule.copy(source.apply(rule), merged));
+    return merged.build();
+  }
+}
