@@ -41,8 +41,8 @@ public final class ClusterSecret {
   /** The first state of the network, for a {@link MembershipStore}. */
   public byte[] firstState() throws MalformedException {
     return MembershipFile.format(
-        NetworkState.of(List.of(networkKey()))
-            .withList(MemberList.foundForDelegates(founder(), derive("founding"))));
+        NetworkState.of(
+            List.of(networkKey()), MemberList.foundForDelegates(founder(), derive("founding"))));
   }
 
   KeyPair founder() {

@@ -49,14 +49,13 @@ public final class JoinClient {
   public static void join(Invitation invitation, KeyPair identity, MembershipFile file)
       throws MembershipException, IOException {
     Invitation.Ticket ticket = invitation.ticket();
-    NetworkState state = NetworkState.of(List.of(invitation.key()));
+
     MemberList list = accepted(ask(invitation, ticket, identity), ticket, identity.peerId());
-    NetworkState known = read(file).orElse(state);
-    MemberList before = known.list();
-    state =
-        before != null && hasStayedMember(identity.peerId(), before, list)
-            ? known.withList(list.with(before.statements()))
-            : state.withList(list);
+    NetworkState known = read(file).orElse(null);
+    NetworkState state =
+        known != null && hasStayedMember(identity.peerId(), known.list(), list)
+            ? known.withList(list.with(known.list().statements()))
+            : NetworkState.of(List.of(invitation.key()), list);
     file.save(state.joined(inviterAt(invitation), poolProof(ticket, identity.peerId())));
   }
 
@@ -78,8 +77,7 @@ public final class JoinClient {
     return read(file)
         .filter(
             known ->
-                known.list() != null
-                    && known.list().id().equals(invitation.ticket().network())
+                known.list().id().equals(invitation.ticket().network())
                     && known.list().rightsOf(known.entryOf(self)).isPresent())
         .isPresent();
   }
@@ -116,10 +114,7 @@ public final class JoinClient {
   /** Whether the file shows a peer as a member of a network that it did not found itself. */
   public static boolean hasJoined(PeerId self, MembershipFile file) {
     return read(file)
-        .filter(
-            known ->
-                known.poolProof() != null
-                    || (known.list() != null && known.list().inviterOf(self).isPresent()))
+        .filter(known -> known.poolProof() != null || known.list().inviterOf(self).isPresent())
         .isPresent();
   }
 
@@ -146,7 +141,7 @@ public final class JoinClient {
           "This machine made the invitation, or has a copy of its data. Run serve --join on the new"
               + " machine, in a folder of its own.");
     }
-    Digest proof = Membership.proof(Digest.of(ticket.secret().toBytes()), identity.peerId());
+    Digest proof = Invitations.proof(Digest.of(ticket.secret().toBytes()), identity.peerId());
     Request request =
         new Request(
             invitation.key(),

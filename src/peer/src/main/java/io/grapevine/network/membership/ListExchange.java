@@ -28,12 +28,12 @@ final class ListExchange {
   private static final Duration INTERVAL = Duration.ofSeconds(2);
 
   private final Host host;
-  private final Membership membership;
+  private final ListedMembership membership;
 
   /** The peers with which an exchange runs, and whether another one has to follow. */
   private final Map<PeerId, Boolean> running = new ConcurrentHashMap<>();
 
-  ListExchange(Host host, Membership membership) {
+  ListExchange(Host host, ListedMembership membership) {
     this.host = host;
     this.membership = membership;
   }
@@ -101,9 +101,7 @@ final class ListExchange {
    */
   private List<Statement> listFor(Stream stream) {
     MemberList list = membership.state().list();
-    if (list == null) {
-      return List.of();
-    }
+
     PeerId peer = stream.remotePeer();
     return membership.isMember(peer)
         ? java.util.stream.Stream.concat(

@@ -25,10 +25,10 @@ import java.util.Optional;
 final class MemberGreeting implements Greeting {
   static final String PROTOCOL = "/grapevine/1/greeting";
 
-  private final Membership membership;
+  private final ListedMembership membership;
   private final PeerId self;
 
-  MemberGreeting(Membership membership, PeerId self) {
+  MemberGreeting(ListedMembership membership, PeerId self) {
     this.membership = membership;
     this.self = self;
   }
@@ -62,12 +62,11 @@ final class MemberGreeting implements Greeting {
   private MemberMessage.Builder statementsFor(PeerId peer, boolean withProof) {
     MemberList list = membership.state().list();
     List<Statement> shown = new ArrayList<>();
-    if (list != null) {
-      shown.addAll(withProof ? list.proofOf(membership.entryOf(self)) : List.of());
-      Optional.ofNullable(membership.state().poolProof()).ifPresent(shown::add);
-      shown.addAll(withProof ? membership.delegations(false) : List.of());
-      shown.addAll(list.newsFor(membership.entryOf(peer)));
-    }
+
+    shown.addAll(withProof ? list.proofOf(membership.entryOf(self)) : List.of());
+    Optional.ofNullable(membership.state().poolProof()).ifPresent(shown::add);
+    shown.addAll(withProof ? membership.delegations(false) : List.of());
+    shown.addAll(list.newsFor(membership.entryOf(peer)));
     // Statements that do not fit follow later with the full list. The margin allows for protobuf
     // framing.
     int room = MAX_GREETING_BYTES - MAX_GREETING_BYTES / 16;
@@ -91,7 +90,7 @@ final class MemberGreeting implements Greeting {
       verdict = membership.isMember(peer) ? MEMBER_VERDICT_ADMITTED : MEMBER_VERDICT_NO_MEMBER;
     }
     NetworkState state = membership.state();
-    if (verdict != MEMBER_VERDICT_ADMITTED || state.list() == null) {
+    if (verdict != MEMBER_VERDICT_ADMITTED) {
       return MemberMessage.newBuilder().setVerdict(verdict);
     }
     return MemberCodec.message(state.list().statements()).setVerdict(verdict);

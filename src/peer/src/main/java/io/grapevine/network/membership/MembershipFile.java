@@ -36,7 +36,7 @@ public record MembershipFile(Path path) implements MembershipStore {
 
   /** Replaces the file by that of a network with this key and these members. */
   public void create(PreSharedKey key, MemberList list) throws IOException {
-    save(NetworkState.of(List.of(key)).withList(list));
+    save(NetworkState.of(List.of(key), list));
   }
 
   /**
@@ -93,7 +93,7 @@ public record MembershipFile(Path path) implements MembershipStore {
                         Rights.parse(open.getRights()))));
     return new NetworkState(
         keys,
-        statements.isEmpty() ? null : MemberList.of(statements),
+        MemberList.of(statements),
         invitations,
         decode(file.getAddressesList(), Multiaddr::decode),
         decode(file.getOwnAddressesList(), Multiaddr::decode),
@@ -116,9 +116,7 @@ public record MembershipFile(Path path) implements MembershipStore {
     if (state.poolProof() != null) {
       file.setPoolProof(ByteString.copyFrom(state.poolProof().toBytes()));
     }
-    if (state.list() != null) {
-      file.addAllStatements(encode(state.list().statements(), Statement::toBytes));
-    }
+    file.addAllStatements(encode(state.list().statements(), Statement::toBytes));
     state
         .invitations()
         .forEach(

@@ -16,8 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a peer knows of its network.
  *
- * @param keys the preferred one first; none if the network is open
- * @param list null if the key alone makes a member
+ * @param keys the preferred one first
  * @param invitations the open ones of this peer, each by the digest of its secret
  * @param addresses of members to dial at a start, with their ids
  * @param own the addresses that this peer had when it last met a member
@@ -27,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 record NetworkState(
     List<PreSharedKey> keys,
-    @Nullable MemberList list,
+    MemberList list,
     Map<Digest, OpenInvitation> invitations,
     List<Multiaddr> addresses,
     List<Multiaddr> own,
@@ -36,13 +35,8 @@ record NetworkState(
 
   record OpenInvitation(Instant expiresAt, Rights rights) {}
 
-  static NetworkState of(List<PreSharedKey> keys) {
-    return new NetworkState(keys, null, Map.of(), List.of(), List.of(), List.of(), null);
-  }
-
-  /** Whether the network has a list of members. That never changes while a peer runs. */
-  boolean isListed() {
-    return list != null;
+  static NetworkState of(List<PreSharedKey> keys, MemberList list) {
+    return new NetworkState(keys, list, Map.of(), List.of(), List.of(), List.of(), null);
   }
 
   NetworkState withList(MemberList next) {
@@ -64,9 +58,7 @@ record NetworkState(
   /** The id under which this peer is on the list, which is that of its pool if it has one. */
   PeerId entryOf(PeerId self) {
     try {
-      return list == null || poolProof == null
-          ? self
-          : list.poolOf(self, List.of(poolProof)).orElse(self);
+      return poolProof == null ? self : list.poolOf(self, List.of(poolProof)).orElse(self);
     } catch (MalformedException damaged) {
       return self;
     }

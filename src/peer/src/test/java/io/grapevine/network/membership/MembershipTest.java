@@ -445,10 +445,10 @@ class MembershipTest {
     Machine anna = founder();
     Digest secret = anna.membership.invite(Rights.FULL).ticket().secret();
     PeerId bert = KeyPair.generate(random).peerId();
-    Digest proof = Membership.proof(Digest.of(secret.toBytes()), bert);
+    Digest proof = Invitations.proof(Digest.of(secret.toBytes()), bert);
 
-    anna.membership.redeem(KeyPair.generate(random).peerId(), proof);
-    anna.membership.redeem(bert, proof);
+    anna.listed().redeem(KeyPair.generate(random).peerId(), proof);
+    anna.listed().redeem(bert, proof);
 
     assertThat(anna.membership.members()).containsExactly(anna.id(), bert);
   }
@@ -533,7 +533,7 @@ class MembershipTest {
     await().atMost(SOON).until(() -> anna.host.isConnected(stays.id()));
     for (int number = 0; number < 1_000; number++) {
       PeerId visitor = PeerId.ofPublicKey(("visitor-" + number).getBytes(UTF_8));
-      anna.membership.learn(visitor, List.of(MemberList.poolProof(gpus.ticket(), visitor)));
+      anna.listed().learn(visitor, List.of(MemberList.poolProof(gpus.ticket(), visitor)));
       anna.names.heard(visitor, "visitor-" + number, now);
     }
     assertThat(anna.membership.members()).hasSize(1_002);
@@ -652,10 +652,10 @@ class MembershipTest {
     for (int start = 0; start + 32 <= line.length; start++) {
       KeyPair guess = KeyPair.fromSeed(Arrays.copyOfRange(line, start, start + 32));
       List<Statement> forged = List.of(list(evil).delegate(guess, evil.id()));
-      assertThatThrownBy(() -> pod.membership.learn(evil.id(), forged))
+      assertThatThrownBy(() -> pod.listed().learn(evil.id(), forged))
           .isInstanceOf(MalformedException.class);
     }
-    pod.membership.learn(evil.id(), pod.membership.delegations(false));
+    pod.listed().learn(evil.id(), pod.listed().delegations(false));
 
     assertThat(pod.membership.rightsOf(evil.id())).contains(GPUS);
   }
@@ -689,10 +689,10 @@ class MembershipTest {
             .toList();
 
     // Any member can collect these statements, and replay them in one message.
-    pod.membership.learn(stays.id(), former);
+    pod.listed().learn(stays.id(), former);
 
     assertThat(pod.membership.isMember(stays.id())).isTrue();
-    assertThat(pod.membership.delegations(true)).hasSize(2);
+    assertThat(pod.listed().delegations(true)).hasSize(2);
   }
 
   /** A peer of the cluster with a new identity. Those of the same name have the same store. */
@@ -710,7 +710,7 @@ class MembershipTest {
   }
 
   private static MemberList list(Machine machine) {
-    return requireNonNull(machine.membership.state().list());
+    return requireNonNull(machine.listed().state().list());
   }
 
   private Machine given(String name, PreSharedKey... keys) throws Exception {
@@ -795,6 +795,10 @@ class MembershipTest {
 
   private record Machine(
       Host host, KeyPair keys, Membership membership, MembershipFile file, PeerNames names) {
+    ListedMembership listed() {
+      return (ListedMembership) membership;
+    }
+
     PeerId id() {
       return host.peerId();
     }

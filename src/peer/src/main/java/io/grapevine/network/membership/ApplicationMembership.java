@@ -1,0 +1,59 @@
+package io.grapevine.network.membership;
+
+import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.membership.Invitation;
+import io.grapevine.membership.MembershipException;
+import io.grapevine.membership.Rights;
+import io.grapevine.membership.Statement;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** An instance of an application, whose database has the founder's key. */
+final class ApplicationMembership extends DelegateMembership {
+  ApplicationMembership(KeyPair founder, MembershipStore store, InstantSource clock)
+      throws IOException {
+    super(founder, store, clock);
+  }
+
+  @Override
+  public boolean isInstance() {
+    return true;
+  }
+
+  /** Only the store counts, since a former instance still knows the founder's key. */
+  @Override
+  void merge(List<Statement> statements) {
+    refresh();
+  }
+
+  /** An application does not show its own instances as members. */
+  @Override
+  Stream<PeerId> knownDelegates() {
+    return Stream.empty();
+  }
+
+  @Override
+  public synchronized Invitation invite(Rights rights) throws MembershipException {
+    requireTypes(rights.types());
+    return super.invite(rights);
+  }
+
+  @Override
+  public synchronized void setTypes(PeerId peer, List<WorkType> types, boolean mayReturnChildren)
+      throws MembershipException {
+    requireTypes(types);
+    super.setTypes(peer, types, mayReturnChildren);
+  }
+
+  private static void requireTypes(List<WorkType> types) throws MembershipException {
+    if (types.isEmpty()) {
+      throw new MembershipException(
+          "Only the instances of an application are its full members. Name the types of the"
+              + " worker.");
+    }
+  }
+}

@@ -1,0 +1,24 @@
+package io.grapevine.network.membership;
+
+import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.membership.MembershipException;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.List;
+
+/** A peer of a cluster, which derives the founder's key from a {@link ClusterSecret}. */
+final class ClusterMembership extends DelegateMembership {
+  ClusterMembership(ClusterSecret secret, MembershipStore store, InstantSource clock)
+      throws IOException {
+    super(secret.founder(), store, clock);
+  }
+
+  /** The address of a container is of no use outside its cluster. */
+  @Override
+  List<Multiaddr> defaultOutsideAddresses() throws MembershipException {
+    throw new MembershipException(
+        "This cluster does not know at which address other machines reach it. Set"
+            + " joinService.enabled and joinService.host with Helm, GRAPEVINE_JOIN_HOST with"
+            + " Compose, or else grapevine.network.outside-addresses.");
+  }
+}

@@ -1,0 +1,455 @@
+package io.grapevine.network.membership;
+
+import io.grapevine.coordination.PeerNames;
+import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Digest;
+import io.grapevine.libp2p.host.Host;
+import io.grapevine.libp2p.host.PeerListener;
+import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.pnet.Greeting;
+import io.grapevine.libp2p.pnet.PreSharedKey;
+import io.grapevine.limits.BoundedMap;
+import io.grapevine.membership.Invitation;
+import io.grapevine.membership.MemberList;
+import io.grapevine.membership.MembershipException;
+import io.grapevine.membership.Rights;
+import io.grapevine.membership.Statement;
+import io.grapevine.network.wire.MemberVerdict;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * A network whose key only keeps strangers from the handshake, while a {@link MemberList} says who
+ * is a member. This class keeps the list on disk and in step with the other members.
+ *
+ * <p>That list is a grow-only set of statements that administrators have signed, such as "admit
+ * Bert" or "remove Carl". Two lists merge by union, as in a CRDT, so changes need no quorum and no
+ * machine has to be online. {@link MemberList} has the rules; this class adds the file, the clock
+ * for invitations, and the network.
+ *
+ * <p>Suppose that Anna invites Bert while Dora is off. Bert dials Anna and shows the secret of his
+ * invitation. Anna signs his admission ({@link #redeem}), writes her file, and sends the list to
+ * all connected members ({@link ListExchange}). Later Anna is off and Dora is back. Bert dials
+ * Dora, who has never heard of him, and shows Anna's statement in the {@link MemberGreeting}. Dora
+ * merges it ({@link #learn}) and admits him. A removal spreads in the same way, and each host then
+ * closes its connections to the removed peer.
+ *
+ * <p>A change that this peer makes takes effect only once it is on disk. A change that it learns
+ * takes effect even if the disk is full, so that a removal cannot fail for lack of space. Safe for
+ * use by many threads: readers see an immutable {@link NetworkState}, and writers hold the lock.
+ */
+abstract sealed class ListedMembership implements Membership
+    permits MachineMembership, DelegateMembership {
+  private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
+  private static final SecureRandom RANDOM = new SecureRandom();
+
+  private static final int MAX_DELEGATES = 1_000;
+
+  /** The key that signs this peer's statements, which for a delegate is the founder's. */
+  final KeyPair identity;
+
+  final LocalHosts hosts = new LocalHosts();
+
+  /** The peers that have shown that they act for the founder, each with its statement. */
+  final Map<PeerId, Statement> delegates =
+      Collections.synchronizedMap(new BoundedMap<>(MAX_DELEGATES));
+
+  private final PoolMachines poolMachines = new PoolMachines();
+
+  /** The id under which this peer is on the list. */
+  private final PeerId ownEntry;
+
+  private final Invitations invitations;
+  private final MembershipStore file;
+  private final InstantSource clock;
+
+  /** One for each peer of this process. */
+  private final List<ListExchange> exchanges = new CopyOnWriteArrayList<>();
+
+  /** Written under the lock of this object. */
+  private volatile NetworkState state;
+
+  private volatile List<Multiaddr> outsideAddresses = List.of();
+  private boolean loggedForeign;
+
+  ListedMembership(
+      KeyPair identity, NetworkState state, MembershipStore file, InstantSource clock) {
+    this.identity = identity;
+    this.state = state;
+    this.file = file;
+    this.clock = clock;
+    this.invitations = new Invitations(this, identity, clock);
+    this.ownEntry = state.entryOf(identity.peerId());
+  }
+
+  boolean hasDelegates(PeerId peer) {
+    return state.list().hasDelegates(peer);
+  }
+
+  /**
+   * The statements of those delegates that run in this process, and if asked, of the connected
+   * ones.
+   */
+  List<Statement> delegations(boolean withConnected) {
+    return hosts.present(withConnected).map(delegates::get).filter(Objects::nonNull).toList();
+  }
+
+  static Digest random() {
+    byte[] bytes = new byte[Digest.SIZE_BYTES];
+    RANDOM.nextBytes(bytes);
+    return Digest.ofDigest(bytes);
+  }
+
+  @Override
+  public void useNames(PeerNames known) {
+    if (hosts.useNames(known)) {
+      warnIfRemoved();
+    }
+  }
+
+  @Override
+  public void useOutsideAddresses(List<Multiaddr> addresses) {
+    outsideAddresses = addresses.stream().map(Multiaddr::withoutPeer).toList();
+  }
+
+  @Override
+  public void serve(Host host, PeerNames known) {
+    ListExchange exchange = new ListExchange(host, this);
+    exchanges.add(exchange);
+    hosts.add(host);
+    useNames(known);
+    host.addListener(
+        new PeerListener() {
+          @Override
+          public void peerIdentified(PeerId peer, Set<String> protocols) {
+            if (!hosts.contains(peer)) {
+              exchange.send(peer);
+            }
+            if (delegates.containsKey(peer)) {
+              host.connectedPeers().forEach(exchange::send);
+            }
+          }
+
+          @Override
+          public void peerDisconnected(PeerId peer) {
+            poolMachines
+                .poolOf(peer)
+                .ifPresent(pool -> poolMachines.seen(peer, pool, clock.instant()));
+          }
+        });
+    exchange.register();
+    host.register(LeaveProtocol.binding(this));
+  }
+
+  NetworkState state() {
+    return state;
+  }
+
+  @Override
+  public List<PreSharedKey> keys() {
+    return state.keys();
+  }
+
+  @Override
+  public Optional<Greeting> greeting() {
+    return Optional.of(new MemberGreeting(this, identity.peerId()));
+  }
+
+  @Override
+  public boolean isMember(PeerId peer) {
+    // Whoever has the secret of a pool also has its key, but must not act as the pool itself.
+    return hosts.contains(peer) || (rightsOf(peer).isPresent() && !pools().contains(peer));
+  }
+
+  @Override
+  public Optional<Rights> rightsOf(PeerId peer) {
+    MemberList list = state.list();
+    return delegates.containsKey(peer)
+        ? Optional.of(Rights.FULL)
+        : list.rightsOf(peer).or(() -> list.rightsOf(entryOf(peer)));
+  }
+
+  /** The id under which a peer is on the list, which is that of its pool if it has one. */
+  PeerId entryOf(PeerId peer) {
+    return peer.equals(identity.peerId()) || hosts.contains(peer)
+        ? ownEntry
+        : poolMachines.poolOf(peer).orElse(peer);
+  }
+
+  @Override
+  public Set<PeerId> pools() {
+    return state.list().pools();
+  }
+
+  private void forgetAbsent() {
+    for (PeerId gone : poolMachines.forgetAbsent(hosts::isConnected, clock.instant())) {
+      hosts.names().ifPresent(known -> known.departed(gone));
+    }
+  }
+
+  @Override
+  public boolean isRemoved() {
+    return state.list().isRemoved(ownEntry);
+  }
+
+  @Override
+  public Set<PeerId> members() {
+    Set<PeerId> members = new LinkedHashSet<>(state.list().members());
+    forgetAbsent();
+    Stream.concat(Stream.of(identity.peerId()), poolMachines.all().stream())
+        .filter(it -> pools().contains(entryOf(it)))
+        .forEach(members::add);
+    members.removeIf(this::hasDelegates);
+    knownDelegates().forEach(members::add);
+    return members;
+  }
+
+  Stream<PeerId> knownDelegates() {
+    return hosts.known(identity.peerId()).stream().filter(delegates::containsKey);
+  }
+
+  @Override
+  public boolean needsInvitation(PeerId peer) {
+    return !delegates.containsKey(peer);
+  }
+
+  @Override
+  public List<PeerId> administrators() {
+    return Stream.concat(state.list().administrators().stream(), knownDelegates()).toList();
+  }
+
+  @Override
+  public Optional<PeerId> inviterOf(PeerId member) {
+    return state.list().inviterOf(member);
+  }
+
+  @Override
+  public Map<PeerId, Integer> removalCounts() {
+    return state.list().removalCounts();
+  }
+
+  @Override
+  public synchronized Invitation invite(Rights rights) throws MembershipException {
+    MemberList list = latestList();
+    requireAmong(list.administrators(), "Only an administrator can invite.");
+    List<Multiaddr> addresses =
+        outsideAddresses.isEmpty() ? defaultOutsideAddresses() : outsideAddresses;
+    return new Invitation(
+        keys().getFirst(), identity.peerId(), addresses, invitations.ticket(list, rights));
+  }
+
+  /** The addresses for an invitation if the operator has set none. */
+  List<Multiaddr> defaultOutsideAddresses() throws MembershipException {
+    return hosts.addresses();
+  }
+
+  /** See {@link Invitations#redeem}. */
+  synchronized MemberVerdict redeem(PeerId peer, Digest proof) {
+    return invitations.redeem(latestList(), peer, proof);
+  }
+
+  MemberList latestList() {
+    refresh();
+    return state.list();
+  }
+
+  @Override
+  public synchronized void setTypes(PeerId peer, List<WorkType> types, boolean mayReturnChildren)
+      throws MembershipException {
+    MemberList list = latestList();
+    requireAmong(list.administrators(), "Only an administrator can change types.");
+
+    requireOwnEntry(peer, list);
+    Rights before = list.rightsOf(peer).orElse(null);
+    if (before == null
+        || list.administrators().contains(peer)
+        || (before.isPool() && types.isEmpty())) {
+      throw new MembershipException(
+          "An administrator always has all rights, and a pool always has types.");
+    }
+    Rights after = new Rights(types, before.pool(), mayReturnChildren);
+    commit(
+        state.withList(after.equals(before) ? list : list.admit(identity, peer, after, random())));
+  }
+
+  private void requireOwnEntry(PeerId peer, MemberList list) throws MembershipException {
+    if (delegates.containsKey(peer)) {
+      throw new MembershipException(
+          "That machine belongs to the deployment itself, and needs no invitation. Stop it"
+              + " instead.");
+    }
+    if (list.rightsOf(peer).isEmpty() && !entryOf(peer).equals(peer)) {
+      throw new MembershipException(
+          "That machine belongs to a pool, and could come back under another id. Stop it, or change"
+              + " or remove the whole pool.");
+    }
+  }
+
+  @Override
+  public synchronized void remove(PeerId peer) throws MembershipException {
+    MemberList list = latestList();
+    List<PeerId> administrators = list.administrators();
+    int rank = administrators.indexOf(peer);
+    if (rank == 0) {
+      throw new MembershipException(
+          "The first machine cannot be removed. If it was stolen, begin a new network.");
+    }
+    if (rank > 0) {
+      requireAmong(administrators.subList(0, rank), "Only an earlier administrator can do this.");
+    }
+    requireAmong(administrators, "Only an administrator can remove a machine.");
+    requireOwnEntry(peer, list);
+    if (list.isRemoved(peer)) {
+      // A machine stays connected for a moment, and could fill the list by leaving again and again.
+      return;
+    }
+    // The removed machine may have a further invitation.
+    commit(state.withList(list.remove(identity, peer, random())).withInvitations(Map.of()));
+  }
+
+  void requireAmong(List<PeerId> allowed, String rule) throws MembershipException {
+    if (!allowed.contains(identity.peerId())) {
+      String machines = allowed.stream().map(this::label).collect(Collectors.joining(" or "));
+      throw new MembershipException("%s Run the command on %s.".formatted(rule, machines));
+    }
+  }
+
+  /**
+   * Merges the statements that a peer has shown into the list. Those of another list are ignored.
+   *
+   * @throws MalformedException if a signature is forged
+   */
+  synchronized void learn(PeerId sender, List<Statement> statements) throws MalformedException {
+    MemberList list = state.list();
+    if (statements.isEmpty()) {
+      return;
+    }
+    if (list.isForeign(statements)) {
+      LOG.atLevel(loggedForeign ? Level.DEBUG : Level.WARN)
+          .log(
+              "{} has the key of this network and another list of members. Run invite on an"
+                  + " administrator of the list that is to stay, and serve --join on the other"
+                  + " machines.",
+              label(sender));
+      loggedForeign = true;
+      return;
+    }
+    learnDelegates(list, statements);
+    if (list.with(statements) != list) {
+      merge(statements);
+    }
+    // A proof counts only from its subject, since any machine of a pool could sign one for others.
+    state
+        .list()
+        .poolOf(sender, statements)
+        .ifPresent(pool -> poolMachines.seen(sender, pool, clock.instant()));
+    forgetAbsent();
+  }
+
+  /** Adds statements that another peer has shown, and that the list has lacked so far. */
+  void merge(List<Statement> statements) throws MalformedException {
+    MemberList stored = latestList();
+    MemberList merged = stored.with(statements);
+    if (merged != stored) {
+      keep(state.withList(merged));
+    }
+  }
+
+  /**
+   * Checks only the new signatures. Statements of former delegates never displace a connected one.
+   */
+  private void learnDelegates(MemberList list, List<Statement> statements)
+      throws MalformedException {
+    Set<Statement> unknown = new HashSet<>(statements);
+    delegates.values().forEach(unknown::remove);
+    Map<PeerId, Statement> news = new LinkedHashMap<>();
+    for (Statement statement : unknown) {
+      list.delegateIn(statement).ifPresent(peer -> news.put(peer, statement));
+    }
+    List<PeerId> present = hosts.present(true).toList();
+    synchronized (delegates) {
+      present.forEach(peer -> news.computeIfAbsent(peer, delegates::remove));
+      delegates.putAll(news);
+    }
+  }
+
+  /** Applies a change even if it cannot be written, since the other members act on it already. */
+  void keep(NetworkState next) {
+    try {
+      commit(next);
+    } catch (MembershipException unwritable) {
+      LOG.error("{}", unwritable.getMessage());
+      apply(next);
+    }
+  }
+
+  void commit(NetworkState next) throws MembershipException {
+    try {
+      file.write(MembershipFile.format(next));
+    } catch (IOException unwritable) {
+      throw new MembershipException(
+          "The members cannot be written to %s: %s. Check it, and try again."
+              .formatted(file, unwritable));
+    }
+    apply(next);
+  }
+
+  void apply(NetworkState next) {
+    MemberList before = state.list();
+    MemberList after = next.list();
+    state = next;
+    if (after != before) {
+      log(before, after);
+      exchanges.forEach(exchange -> exchange.host().connectedPeers().forEach(exchange::send));
+    }
+  }
+
+  private void log(MemberList before, MemberList after) {
+    after.members().stream()
+        .filter(peer -> !before.members().contains(peer))
+        .forEach(peer -> LOG.info("{} is a member of this network", label(peer)));
+    after.administrators().stream()
+        .filter(peer -> !before.administrators().contains(peer))
+        .forEach(peer -> LOG.info("{} is an administrator of this network", label(peer)));
+    before.members().stream()
+        .filter(peer -> !after.members().contains(peer) && !hosts.contains(peer))
+        .forEach(peer -> LOG.info("{} was removed from this network", label(peer)));
+    if (!before.isRemoved(ownEntry)) {
+      warnIfRemoved();
+    }
+  }
+
+  private void warnIfRemoved() {
+    if (isRemoved()) {
+      LOG.warn(
+          "This machine was removed from its network. To bring it back, run invite on an"
+              + " administrator, and serve --join here.");
+    }
+  }
+
+  String label(PeerId peer) {
+    if (hasDelegates(peer)) {
+      return "one of the deployment's own peers";
+    }
+    return hosts.names().map(known -> known.label(peer)).orElseGet(peer::toString);
+  }
+}

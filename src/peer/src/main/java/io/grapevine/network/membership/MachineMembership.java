@@ -1,0 +1,139 @@
+package io.grapevine.network.membership;
+
+import io.grapevine.coordination.PeerNames;
+import io.grapevine.libp2p.host.Host;
+import io.grapevine.libp2p.host.PeerListener;
+import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.membership.MemberList;
+import io.grapevine.membership.MembershipException;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A machine that is on the list under its own key or that of its pool. Its file also has the
+ * addresses at which it finds the others after a restart.
+ */
+final class MachineMembership extends ListedMembership {
+  /** The members whose addresses a thread is about to store. */
+  private final Set<PeerId> unremembered = ConcurrentHashMap.newKeySet();
+
+  MachineMembership(KeyPair identity, MembershipFile file, InstantSource clock) throws IOException {
+    super(identity, file.load(), file, clock);
+  }
+
+  @Override
+  public void serve(Host host, PeerNames known) {
+    super.serve(host, known);
+    host.addListener(
+        new PeerListener() {
+          @Override
+          public void peerLocated(PeerId peer) {
+            if (entryOf(peer).equals(peer)
+                && !hosts.contains(peer)
+                && delegateAddresses().isEmpty()
+                && unremembered.add(peer)) {
+              // This writes a file, which a listener may not wait for.
+              Thread.ofVirtual().name("grapevine-addresses").start(() -> remember(host, peer));
+            }
+          }
+        });
+  }
+
+  /** Stores the current addresses of a member, so that this peer finds it after a restart. */
+  private synchronized void remember(Host host, PeerId peer) {
+    unremembered.remove(peer);
+    if (!host.isConnected(peer)) {
+      return;
+    }
+    List<Multiaddr> addresses =
+        MemberAddresses.with(
+            addresses(), peer, MemberAddresses.current(host, peer), administrators());
+    if (!Set.copyOf(addresses).equals(Set.copyOf(state().addresses()))
+        || !hosts.addresses().equals(state().own())) {
+      keep(state().withAddresses(addresses, hosts.addresses()));
+    }
+  }
+
+  /**
+   * The addresses of the application or cluster that has invited this peer. They have no peer id,
+   * since any instance may answer.
+   */
+  private List<Multiaddr> delegateAddresses() {
+    return state().inviter().stream()
+        .filter(address -> PeerId.at(address).filter(this::hasDelegates).isPresent())
+        .map(Multiaddr::withoutPeer)
+        .toList();
+  }
+
+  /** A worker dials its inviter, because other workers are of no use to it. */
+  @Override
+  public List<Multiaddr> bootstrapAddresses() {
+    boolean isWorker = rightsOf(identity.peerId()).filter(it -> !it.isFull()).isPresent();
+    return isWorker && delegateAddresses().isEmpty() ? state().inviter() : delegateAddresses();
+  }
+
+  @Override
+  public List<Multiaddr> addresses() {
+    return Stream.concat(state().inviter().stream(), state().addresses().stream())
+        .distinct()
+        .filter(
+            address ->
+                PeerId.at(address)
+                    .filter(peer -> isMember(peer) && !hasDelegates(peer))
+                    .isPresent())
+        .toList();
+  }
+
+  @Override
+  public List<Multiaddr> formerAddresses() {
+    return Collections.disjoint(state().own(), hosts.addresses()) ? state().own() : List.of();
+  }
+
+  @Override
+  public synchronized void appoint(PeerId peer) throws MembershipException {
+    MemberList list = latestList();
+
+    requireAmong(list.administrators().subList(0, 1), "Only the first machine can appoint.");
+    if (rightsOf(peer).filter(it -> !it.isFull()).isPresent()) {
+      throw new MembershipException(
+          "A worker or a pool cannot be an administrator. Appoint a full member.");
+    }
+    boolean isOne = list.administrators().contains(peer);
+    commit(state().withList(isOne ? list : list.appoint(identity, peer, random())));
+  }
+
+  @Override
+  public void leave() throws MembershipException {
+
+    if (state().poolProof() != null) {
+      throw new MembershipException(
+          "A machine of a pool need not leave. Stop it, and the others forget it.");
+    }
+    List<PeerId> senior =
+        administrators().stream().takeWhile(peer -> !peer.equals(identity.peerId())).toList();
+    if (senior.isEmpty()) {
+      throw new MembershipException("The first machine cannot leave its network. Stop it instead.");
+    }
+    Host host = hosts.first();
+    PeerId administrator = senior.stream().filter(host::isConnected).findFirst().orElse(null);
+    if (administrator == null) {
+      throw new MembershipException(
+          "No administrator that can remove this machine is on. Start %s, and leave again."
+              .formatted(senior.stream().map(this::label).collect(Collectors.joining(" or "))));
+    }
+    // The removal itself may end the connection before the confirmation has come.
+    if (!LeaveProtocol.request(host, administrator) && !isRemoved()) {
+      throw new MembershipException(
+          "%s did not confirm the removal. Look at its log, and leave again."
+              .formatted(label(administrator)));
+    }
+  }
+}
