@@ -150,7 +150,7 @@ final class Fetch {
     } catch (InterruptedException _) {
       // The attempt has ended.
     } finally {
-      scope.expectNoMore();
+      scope.allowance().expectNoMore();
     }
   }
 
@@ -163,7 +163,7 @@ final class Fetch {
       }
     }
     if (!missing.isEmpty()) {
-      scope.expect(missing.stream().mapToLong(downloads::remaining).sum());
+      scope.allowance().expect(missing.stream().mapToLong(downloads::remaining).sum());
       receiver.begins();
     }
     // A fetch has no claim while it waits for another, so two cannot wait for each other.

@@ -465,7 +465,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
       } else if (award.worker().equals(context.host().peerId())) {
         receiveOwn(owner.files.redeemOwn(message.ticket()));
       } else {
-        scope.requireRoom(bytes.size());
+        scope.allowance().requireRoom(bytes.size());
         synchronized (OutgoingAttempt.this) {
           if (!over) {
             fetch =
@@ -483,7 +483,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
     private void receiveOwn(Content content) throws IOException {
       try {
         if (isOfTree(message) && content.hasBlobs()) {
-          scope.requireRoom(0);
+          scope.allowance().requireRoom(0);
         }
       } catch (DiskFullException _) {
         report(new AttemptEvent.ResultAnnounced(award.attempt(), false, true));

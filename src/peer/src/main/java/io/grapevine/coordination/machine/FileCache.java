@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNullElse;
 import static java.util.Objects.requireNonNullElseGet;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -17,10 +18,12 @@ import java.util.function.Predicate;
  * copies that attempts have left unchanged. Spare copies are evicted first, because they can be
  * made again without the network. Within each kind, eviction is LRU.
  *
- * <p>The lock of its {@link FileFolder} guards it, except for {@link #bytes}.
+ * <p>Safe for use by many threads.
  */
 final class FileCache {
   private static final int MAX_FILES = 50_000;
+  private static final long MAX_BYTES = 10L << 30;
+  private static final Duration MAX_AGE = Duration.ofDays(7);
 
   /** The sizes of the blobs by their paths, the least recently used first. */
   private final SequencedMap<Path, Long> blobs = new LinkedHashMap<>();
@@ -35,18 +38,18 @@ final class FileCache {
     return bytes;
   }
 
-  void add(Path blob) {
+  synchronized void add(Path blob) {
     long size = Math.max(FileFolder.MIN_FILE_BYTES, blob.toFile().length());
     blobs.put(blob, size);
     count(size);
   }
 
   /** Protects a blob from eviction, until it is added again. */
-  void remove(Path blob) {
+  synchronized void remove(Path blob) {
     count(-requireNonNullElse(blobs.remove(blob), 0L));
   }
 
-  void addSpare(Path blob, PlainFile copy) {
+  synchronized void addSpare(Path blob, PlainFile copy) {
     Deque<PlainFile> copies = requireNonNullElseGet(spares.get(blob), ArrayDeque::new);
     copies.push(copy);
     var _ = copy.path().toFile().setLastModified(System.currentTimeMillis());
@@ -55,7 +58,7 @@ final class FileCache {
   }
 
   /** Removes a spare copy of a blob, whose file then belongs to the caller. */
-  Optional<PlainFile> takeSpare(Path blob) {
+  synchronized Optional<PlainFile> takeSpare(Path blob) {
     Deque<PlainFile> copies = spares.get(blob);
     if (copies == null) {
       return Optional.empty();
@@ -68,7 +71,7 @@ final class FileCache {
   }
 
   /** Deletes a blob, whether it is cached or not, together with its spare copies. */
-  void delete(Path blob) {
+  synchronized void delete(Path blob) {
     while (spares.containsKey(blob)) {
       deleteSpare(blob);
     }
@@ -77,7 +80,7 @@ final class FileCache {
   }
 
   /** Deletes files until at most so many bytes are left. */
-  void evictDownTo(long limit) {
+  synchronized void evictDownTo(long limit) {
     while (bytes > Math.max(0, limit) || blobs.size() + spares.size() > MAX_FILES) {
       if (spares.isEmpty()) {
         delete(blobs.firstEntry().getKey());
@@ -88,9 +91,12 @@ final class FileCache {
   }
 
   /**
-   * Deletes the files that were last used before this time, which their modification times tell.
+   * Shrinks the cache to its share of the disk, and deletes the files whose modification times show
+   * that they were not used for long.
    */
-  void evictUnusedSince(Instant time) {
+  synchronized void trim(DiskRoom room) {
+    evictDownTo(Math.min(MAX_BYTES, room.forNewJobs() / 4));
+    Instant time = Instant.now().minus(MAX_AGE);
     Predicate<Path> isOld = file -> file.toFile().lastModified() < time.toEpochMilli();
     while (!spares.isEmpty() && isOld.test(spares.firstEntry().getValue().element().path())) {
       deleteSpare(spares.firstEntry().getKey());
@@ -104,7 +110,7 @@ final class FileCache {
     takeSpare(blob).ifPresent(copy -> Disk.deleteTree(copy.path()));
   }
 
-  @SuppressWarnings("NonAtomicVolatileUpdate") // All writers hold the lock of the folder.
+  @SuppressWarnings("NonAtomicVolatileUpdate") // All writers hold the lock.
   private void count(long change) {
     bytes += change;
   }

@@ -16,8 +16,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -32,7 +30,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -59,9 +56,9 @@ import org.springframework.util.function.SingletonSupplier;
  * still has.
  *
  * <p>For example, a worker fetches a video, runs its handler, and sends the result. Both are pinned
- * until the requester has acknowledged that. They then join the LRU cache, where the next job of
- * that requester may find them. The requester keeps no cache: without a pin, its blobs are either
- * the store's, or are deleted.
+ * until the requester has acknowledged that. They then join the {@link FileCache}, where the next
+ * job of that requester may find them. The requester keeps no cache: without a pin, its blobs are
+ * either the store's, or are deleted. The {@link DiskQuota} decides whether a blob may be written.
  */
 public final class FileFolder implements AutoCloseable {
   /** Each file counts as at least so many bytes, since it takes a whole block of the disk. */
@@ -72,9 +69,6 @@ public final class FileFolder implements AutoCloseable {
 
   private static final Executor AFTER_SWEEP_INTERVAL =
       CompletableFuture.delayedExecutor(2, TimeUnit.SECONDS, Thread::startVirtualThread);
-
-  private static final long MAX_CACHE_BYTES = 10L << 30;
-  private static final Duration MAX_CACHE_AGE = Duration.ofDays(7);
 
   /**
    * Pins take memory. Above this number, only scopes with {@link #FEW_PINS} get more. Uploads stop
@@ -88,18 +82,11 @@ public final class FileFolder implements AutoCloseable {
 
   private final Path root;
   private final boolean isStore;
-  private final Supplier<DiskRoom> disk;
-  private final DiskGauge gauge;
   private final Orphans orphans;
-  private volatile Reclaimer reclaimer = Reclaimer.NONE;
+  private final FileCache cache = new FileCache();
+  private final DiskQuota quota;
   private final List<Predicate<JobId>> peers = new CopyOnWriteArrayList<>();
   private final AtomicBoolean isSweepScheduled = new AtomicBoolean();
-
-  /** The bytes that each client's requests have written, as long as those last. */
-  private final Map<String, Long> arriving = new ConcurrentHashMap<>();
-
-  /** The bytes of the results that were given room, and have yet to arrive. */
-  private final AtomicLong promised = new AtomicLong();
 
   // These fields change only under the lock of this folder.
   private final Map<Object, Pins> pinsByOwner = new ConcurrentHashMap<>();
@@ -108,8 +95,6 @@ public final class FileFolder implements AutoCloseable {
 
   /** The blobs of own jobs that no row can name yet, and that therefore go with their last pin. */
   private final Set<Name> scratch = new HashSet<>();
-
-  private final FileCache cache = new FileCache();
 
   private record Name(Path area, Digest digest) {
     Path path() {
@@ -140,8 +125,7 @@ public final class FileFolder implements AutoCloseable {
   public FileFolder(Path root, boolean isStore, Supplier<DiskRoom> disk) {
     this.root = root.toAbsolutePath();
     this.isStore = isStore;
-    this.disk = disk;
-    this.gauge = new DiskGauge(disk);
+    this.quota = new DiskQuota(disk, cache);
     this.orphans = new Orphans(this.root);
     Disk.deleteTree(root.resolve("tmp"));
     Disk.deleteTree(spares());
@@ -169,35 +153,15 @@ public final class FileFolder implements AutoCloseable {
     return root;
   }
 
-  /** Measures the disk. The cache counts as free, since it gives way to everything. */
-  public DiskRoom room() {
-    return disk.get().plus(cache.bytes());
-  }
-
-  /** Like {@link #room}, but never waits, so the value may date from the call before. */
-  public DiskRoom latestRoom() {
-    return gauge.latest().plus(cache.bytes());
-  }
-
-  /** Whether a handler would find no room on the disk at this moment. */
-  public boolean isFull() {
-    return disk.get().forFiles() < 0;
-  }
-
-  /** Lets the store that has its files here make room for others. */
-  public void reclaimBy(Reclaimer store) {
-    reclaimer = store;
-  }
-
-  public Reclaimer reclaimer() {
-    return reclaimer;
+  public DiskQuota quota() {
+    return quota;
   }
 
   // Scopes
 
   /** Opens a scope that lasts until it is closed, and may use what this function leaves it. */
   public Scope open(ToLongFunction<DiskRoom> room) {
-    return new Scope(new Object(), root, room, Purpose.ACCEPTED_JOB, null);
+    return new Scope(new Object(), root, quota.allow(room, Purpose.ACCEPTED_JOB));
   }
 
   /**
@@ -209,22 +173,18 @@ public final class FileFolder implements AutoCloseable {
    */
   public Scope openFor(String client, LongSupplier stored) {
     Supplier<Long> inStore = SingletonSupplier.of(() -> isStore ? stored.getAsLong() : 0L);
-    return new Scope(
-        new Object(),
-        root,
-        it -> (it.forNewJobs() - inStore.get() - arriving.getOrDefault(client, 0L)) / 2,
-        Purpose.UPLOAD,
-        client);
+    return new Scope(new Object(), root, quota.allowUpload(client, inStore));
   }
 
   /** The scope of a job of this requester. It needs no closing. */
   public Scope of(JobId job) {
-    return new Scope(new JobOwner(job, root, null), root, DiskRoom::forFiles, null, null);
+    return new Scope(new JobOwner(job, root, null), root, quota.allow(DiskRoom::forFiles, null));
   }
 
   /** Like {@link #of(JobId)}, but it may wait for the store to make room. */
   public Scope forUploadOf(JobId job) {
-    return new Scope(new JobOwner(job, root, null), root, DiskRoom::forFiles, Purpose.UPLOAD, null);
+    return new Scope(
+        new JobOwner(job, root, null), root, quota.allow(DiskRoom::forFiles, Purpose.UPLOAD));
   }
 
   /**
@@ -235,15 +195,7 @@ public final class FileFolder implements AutoCloseable {
    *     enough. Waiting payloads would otherwise block their own results
    */
   public Scope forResultOf(JobId job, PeerId worker, boolean mayUseReserve) {
-    Scope scope =
-        new Scope(
-            new JobOwner(job, root, worker),
-            root,
-            DiskRoom::aboveReserve,
-            Purpose.ACCEPTED_JOB,
-            null);
-    scope.mayUseReserve = mayUseReserve;
-    return scope;
+    return new Scope(new JobOwner(job, root, worker), root, quota.allowResult(mayUseReserve));
   }
 
   /**
@@ -258,9 +210,7 @@ public final class FileFolder implements AutoCloseable {
     return new Scope(
         new JobOwner(attempt.attempt().job(), area, null),
         area,
-        DiskRoom::forFiles,
-        area.equals(root) ? Purpose.ACCEPTED_JOB : null,
-        null);
+        quota.allow(DiskRoom::forFiles, area.equals(root) ? Purpose.ACCEPTED_JOB : null));
   }
 
   /**
@@ -304,10 +254,7 @@ public final class FileFolder implements AutoCloseable {
             }
           }
         });
-    evictDownTo(Math.min(MAX_CACHE_BYTES, room().forNewJobs() / 4));
-    synchronized (this) {
-      cache.evictUnusedSince(Instant.now().minus(MAX_CACHE_AGE));
-    }
+    cache.trim(quota.room());
   }
 
   private synchronized Pins pinsOf(Object owner) {
@@ -349,12 +296,6 @@ public final class FileFolder implements AutoCloseable {
     }
   }
 
-  // Deleting
-
-  private synchronized void evictDownTo(long bytes) {
-    cache.evictDownTo(bytes);
-  }
-
   /** Deletes a blob of this peer's own jobs, unless it is pinned. */
   public synchronized void deleteUnlessPinned(Digest digest) {
     if (!isPinned(digest)) {
@@ -391,32 +332,16 @@ public final class FileFolder implements AutoCloseable {
   public final class Scope implements Blob.Source, AutoCloseable {
     private final Object owner;
     private final Path area;
-    private volatile ToLongFunction<DiskRoom> room;
-    private volatile boolean mayUseReserve;
-    private volatile boolean hasRunOut;
+    private final DiskQuota.Allowance allowance;
 
-    /** Its part of {@link #promised}. */
-    private final AtomicLong expected = new AtomicLong();
-
-    /** Absent if no stored file gives way to this scope. */
-    private final @Nullable Purpose purpose;
-
-    private final @Nullable String client;
-
-    /** Its part of {@link #arriving}. Only the thread of the request uses this. */
-    private long arrived;
-
-    private Scope(
-        Object owner,
-        Path area,
-        ToLongFunction<DiskRoom> room,
-        @Nullable Purpose purpose,
-        @Nullable String client) {
+    private Scope(Object owner, Path area, DiskQuota.Allowance allowance) {
       this.owner = owner;
       this.area = area;
-      this.room = room;
-      this.purpose = purpose;
-      this.client = client;
+      this.allowance = allowance;
+    }
+
+    public DiskQuota.Allowance allowance() {
+      return allowance;
     }
 
     @Override
@@ -443,11 +368,12 @@ public final class FileFolder implements AutoCloseable {
     /** Pins a blob if the folder has it, and returns whether it has. */
     public boolean pin(Digest digest, long size) throws DiskFullException {
       synchronized (FileFolder.this) {
-        boolean exists = exists(digest, size);
-        if (exists) {
-          addPin(owner, new Name(area, digest));
+        if (!exists(digest, size)) {
+          return false;
         }
-        return exists;
+        addPin(owner, new Name(area, digest));
+        // Until it was pinned, the cache could still evict it.
+        return exists(digest, size);
       }
     }
 
@@ -529,18 +455,13 @@ public final class FileFolder implements AutoCloseable {
     /** Moves the copy of a blob into the cache, for the next attempt of this requester. */
     void addSpare(PlainFile copy) throws IOException {
       PlainFile spare = copy.moveTo(existing(spares()).resolve(UUID.randomUUID().toString()));
-      synchronized (FileFolder.this) {
-        cache.addSpare(new Name(area, copy.digest()).path(), spare);
-      }
+      cache.addSpare(new Name(area, copy.digest()).path(), spare);
       scheduleSweep();
     }
 
     /** Removes a spare copy from the cache, and returns it if it still matches its checksums. */
     Optional<PlainFile> takeSpare(Digest digest) {
-      Optional<PlainFile> spare;
-      synchronized (FileFolder.this) {
-        spare = cache.takeSpare(new Name(area, digest).path());
-      }
+      Optional<PlainFile> spare = cache.takeSpare(new Name(area, digest).path());
       if (spare.isPresent() && !spare.get().isIntact()) {
         Disk.deleteTree(spare.get().path());
         return Optional.empty();
@@ -553,85 +474,10 @@ public final class FileFolder implements AutoCloseable {
       return Files.createTempDirectory(existing(root.resolve("tmp")), "grapevine-job-");
     }
 
-    /**
-     * Checks that so many more bytes fit. If that helps, it evicts cached files, and then stored
-     * ones.
-     */
-    public void requireRoom(long bytes) throws DiskFullException {
-      long shortage = shortage(bytes);
-      if (shortage > cache.bytes() && purpose != null) {
-        reclaimer.reclaim(disk.get().free() + shortage, purpose);
-        shortage = shortage(bytes);
-      }
-      long lacking = shortage - cache.bytes();
-      if (lacking <= 0) {
-        if (shortage > 0) {
-          evictDownTo(-lacking);
-        }
-      } else if (mayUseReserve
-          && lacking
-              > reclaimer.evictableBytes(Purpose.ACCEPTED_JOB)
-                  + reclaimer.expiringBytes()
-                  + promised.get()
-                  - expected.get()) {
-        mayUseReserve = false;
-        room = DiskRoom::forResults;
-        requireRoom(bytes);
-      } else {
-        hasRunOut = true;
-        throw new DiskFullException(bytes, null);
-      }
-    }
-
-    /**
-     * How much more the disk must have free for these bytes. A client gets only half of what is
-     * freed.
-     */
-    private long shortage(long bytes) {
-      return (Math.min(bytes, DiskRoom.UNKNOWN.free()) - room.applyAsLong(disk.get()))
-          * (client == null ? 1 : 2);
-    }
-
-    /**
-     * Like {@link #requireRoom}, before a transfer. Results also leave the room that others are
-     * about to fill, or all would begin and none would fit. The caller ends with {@link
-     * #expectNoMore}.
-     */
-    public void expect(long bytes) throws DiskFullException {
-      if (purpose == null) {
-        requireRoom(bytes);
-      } else {
-        expected.addAndGet(bytes);
-        requireRoom(promised.addAndGet(bytes));
-      }
-    }
-
-    public void expectNoMore() {
-      expectLess(Long.MAX_VALUE);
-    }
-
-    private void expectLess(long bytes) {
-      promised.addAndGet(-Math.min(bytes, expected.getAndUpdate(it -> Math.max(0, it - bytes))));
-    }
-
-    /** Whether this scope was ever refused room. */
-    public boolean hasRunOut() {
-      return hasRunOut;
-    }
-
     /** Accounts for a piece that is about to be written. That also keeps the scope from ending. */
     void take(long bytes) throws DiskFullException {
-      requireRoom(bytes);
-      expectLess(bytes);
+      allowance.take(bytes);
       var _ = pinsOf(owner);
-      countArriving(Math.max(MIN_FILE_BYTES, bytes));
-    }
-
-    private void countArriving(long bytes) {
-      if (client != null && bytes != 0) {
-        arrived += bytes;
-        arriving.merge(client, bytes, (all, more) -> all + more == 0 ? null : all + more);
-      }
     }
 
     Path newDraft() throws IOException {
@@ -666,7 +512,7 @@ public final class FileFolder implements AutoCloseable {
     /** Removes the pins of this scope. */
     @Override
     public void close() {
-      countArriving(-arrived);
+      allowance.release();
       if (pinsByOwner.containsKey(owner)) {
         unpinAll(owner);
       }

@@ -14,8 +14,8 @@ public interface Reclaimer {
   }
 
   /**
-   * Evicts files until the {@linkplain FileFolder#room disk} has so many bytes free, or none if
-   * that is out of reach. It waits for two seconds at most, after which the eviction goes on in the
+   * Evicts files until the {@linkplain DiskQuota#room disk} has so many bytes free, or none if that
+   * is out of reach. It waits for two seconds at most, after which the eviction goes on in the
    * background.
    */
   default void reclaim(long wantedFree, Purpose purpose) {}

@@ -94,7 +94,7 @@ public final class Workspace implements AutoCloseable {
         missing.put(path, file.blob());
       }
     }
-    blobs.requireRoom(missing.values().stream().mapToLong(Blob::size).sum());
+    blobs.allowance().requireRoom(missing.values().stream().mapToLong(Blob::size).sum());
     for (Map.Entry<Path, Blob> each : missing.entrySet()) {
       remember(PlainFile.copy(each.getValue(), each.getKey()), true);
     }

@@ -79,7 +79,7 @@ final class FileRetention implements Reclaimer, AutoCloseable {
 
   void start() {
     if (isInFolder()) {
-      database.folder().reclaimBy(this);
+      database.folder().quota().reclaimBy(this);
     }
     task.start();
   }
@@ -171,7 +171,7 @@ final class FileRetention implements Reclaimer, AutoCloseable {
    * place.
    */
   private DiskRoom room() {
-    return database.folder().room().plus(database.blobs().unusedBytes());
+    return database.folder().quota().room().plus(database.blobs().unusedBytes());
   }
 
   private void makeRoom() {
@@ -280,7 +280,7 @@ final class FileRetention implements Reclaimer, AutoCloseable {
     long results =
         accounts.bytes(Set.of(FileState.RESULT, FileState.DEAD_PAYLOAD, FileState.FRESH));
     // The disk may be full before the limit is reached.
-    DiskRoom disk = isInFolder() ? database.folder().latestRoom() : DiskRoom.UNKNOWN;
+    DiskRoom disk = isInFolder() ? database.folder().quota().latestRoom() : DiskRoom.UNKNOWN;
     long fitting = results + Math.max(0, disk.aboveReserve() + evictableBytes(Purpose.UPLOAD));
     return new FileUsage(
         accounts.bytes(EnumSet.allOf(FileState.class)),

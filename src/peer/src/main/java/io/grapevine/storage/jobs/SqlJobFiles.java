@@ -235,7 +235,7 @@ final class SqlJobFiles implements JobFiles {
 
   @Override
   public long disposableBytes() {
-    return database.folder().reclaimer().evictableBytes(Reclaimer.Purpose.UPLOAD);
+    return database.folder().quota().reclaimer().evictableBytes(Reclaimer.Purpose.UPLOAD);
   }
 
   @Override

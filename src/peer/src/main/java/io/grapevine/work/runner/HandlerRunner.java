@@ -156,7 +156,7 @@ public final class HandlerRunner implements JobRunner {
 
   @Override
   public long room() {
-    return config.folder().latestRoom().forFiles();
+    return config.folder().quota().latestRoom().forFiles();
   }
 
   @Override
@@ -295,7 +295,7 @@ public final class HandlerRunner implements JobRunner {
       ending = guarded(run, () -> result(run, handler, job));
       wasFull =
           ending instanceof RunResult.Failed
-              && (job.blobs().hasRunOut() || config.folder().isFull());
+              && (job.blobs().allowance().hasRunOut() || config.folder().quota().isFull());
     }
     if (isOwn && ending instanceof RunResult.Completed(Content result, var _)) {
       ownResults.succeeded(run.type(), result);

@@ -38,13 +38,15 @@ final class OwnResults {
   /** Whether the jobs of this type should wait. Never blocks. */
   boolean mustWait(WorkType type) {
     Long size = latestSizes.get(type);
-    return size != null && fitsOnlyLater(size, folder.latestRoom());
+    return size != null && fitsOnlyLater(size, folder.quota().latestRoom());
   }
 
   private boolean fitsOnlyLater(long bytes, DiskRoom disk) {
     long lacking =
-        bytes - disk.aboveReserve() - folder.reclaimer().evictableBytes(Purpose.ACCEPTED_JOB);
-    return lacking > 0 && lacking <= folder.reclaimer().expiringBytes();
+        bytes
+            - disk.aboveReserve()
+            - folder.quota().reclaimer().evictableBytes(Purpose.ACCEPTED_JOB);
+    return lacking > 0 && lacking <= folder.quota().reclaimer().expiringBytes();
   }
 
   /**
@@ -68,12 +70,12 @@ final class OwnResults {
   }
 
   private DiskRoom reclaim(long bytes, Purpose purpose) {
-    DiskRoom disk = folder.room();
+    DiskRoom disk = folder.quota().room();
     if (bytes <= disk.aboveReserve()) {
       return disk;
     }
-    folder.reclaimer().reclaim(disk.free() - disk.aboveReserve() + bytes, purpose);
-    return folder.room();
+    folder.quota().reclaimer().reclaim(disk.free() - disk.aboveReserve() + bytes, purpose);
+    return folder.quota().room();
   }
 
   void succeeded(WorkType type, Content result) {
@@ -93,8 +95,8 @@ final class OwnResults {
    * @return false if the job will get no more room, so that it has really failed
    */
   boolean ranOut(JobId job, boolean wasFull) {
-    Reclaimer store = folder.reclaimer();
-    DiskRoom disk = folder.room();
+    Reclaimer store = folder.quota().reclaimer();
+    DiskRoom disk = folder.quota().room();
     long disposable = store.evictableBytes(Purpose.UPLOAD);
     long others = store.evictableBytes(Purpose.ACCEPTED_JOB) - disposable + store.expiringBytes();
     // The margin keeps the demand within reach while the database grows.

@@ -16,7 +16,7 @@ public final class FakeDisk implements Reclaimer {
 
   public FileFolder open(Path root) {
     FileFolder folder = new FileFolder(root, true, () -> new DiskRoom(SPARED + room, 1 << 30));
-    folder.reclaimBy(this);
+    folder.quota().reclaimBy(this);
     return folder;
   }
 

@@ -48,12 +48,12 @@ class FileFolderRoomTest {
     FileFolder.Scope result = disk.open(root).forResultOf(job(1), peer(1), mayUseReserve);
 
     if (fits) {
-      result.requireRoom(size << 20);
+      result.allowance().requireRoom(size << 20);
     } else {
-      assertThatThrownBy(() -> result.requireRoom(size << 20))
+      assertThatThrownBy(() -> result.allowance().requireRoom(size << 20))
           .isInstanceOf(DiskFullException.class);
     }
-    assertThat(result.hasRunOut()).isEqualTo(!fits);
+    assertThat(result.allowance().hasRunOut()).isEqualTo(!fits);
   }
 
   @Test

@@ -110,8 +110,9 @@ class FileFolderTest {
       Sweeps.unpinJobs(folder);
     }
     room = 0;
-    assertThatThrownBy(() -> request().requireRoom(40_000)).isInstanceOf(DiskFullException.class);
-    request().requireRoom(1);
+    assertThatThrownBy(() -> request().allowance().requireRoom(40_000))
+        .isInstanceOf(DiskFullException.class);
+    request().allowance().requireRoom(1);
     assertThat(blobs).map(this::isCached).containsExactly(true, false, true);
 
     cache().add(files(blobs.get(2)));
@@ -130,7 +131,7 @@ class FileFolderTest {
 
     folder = start();
     room = 0;
-    request().requireRoom(1);
+    request().allowance().requireRoom(1);
 
     assertThat(blobs).map(this::isCached).containsExactly(true, true, false);
     assertThat(root.resolve("tmp")).doesNotExist();
@@ -177,7 +178,8 @@ class FileFolderTest {
   @Test
   void clientGetsNoMoreOfTheDiskThanStaysFreeForTheOthers() throws IOException {
     room = 5L * PIECE;
-    assertThatThrownBy(() -> folder.openFor("mallory", LARGE::size).requireRoom(LARGE.size()))
+    assertThatThrownBy(
+            () -> folder.openFor("mallory", LARGE::size).allowance().requireRoom(LARGE.size()))
         .isInstanceOf(DiskFullException.class);
     try (var first = folder.openFor("mallory", () -> 0);
         var second = folder.openFor("mallory", () -> 0);
@@ -187,7 +189,7 @@ class FileFolderTest {
       assertThatThrownBy(() -> write(second, LARGE)).isInstanceOf(DiskFullException.class);
       write(other, LARGE);
     }
-    folder.openFor("mallory", () -> 0).requireRoom(LARGE.size());
+    folder.openFor("mallory", () -> 0).allowance().requireRoom(LARGE.size());
   }
 
   @Test

@@ -99,7 +99,7 @@ class WorkspaceTest {
     assertThat(root.resolve("cache", "spares")).isNotEmptyDirectory();
 
     room = 0;
-    folder.open(DiskRoom::forNewJobs).requireRoom(LARGE.size());
+    folder.open(DiskRoom::forNewJobs).allowance().requireRoom(LARGE.size());
 
     assertThat(root.resolve("cache", "spares")).isEmptyDirectory();
     assertThat(scope(1).exists(older.digest(), older.size())).isTrue();

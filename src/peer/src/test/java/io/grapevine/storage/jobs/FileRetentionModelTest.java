@@ -131,7 +131,7 @@ class FileRetentionModelTest {
       files = store.backend.tables.files;
       retention = new FileRetention(database, files, CONFIG, this::readClock);
       ReflectionTestUtils.setField(folder, "disk", (Supplier<DiskRoom>) this::measureDisk);
-      folder.reclaimBy(this);
+      folder.quota().reclaimBy(this);
     }
 
     void takeStep() {

@@ -73,7 +73,7 @@ record Upload(HttpServletRequest request, String client, FileFolder.Scope scope,
   private <T> T read(Reading<T> reading) throws DiskFullException {
     try {
       if (request.getContentLengthLong() > Bytes.MAX_PIECE) {
-        scope.requireRoom(request.getContentLengthLong());
+        scope.allowance().requireRoom(request.getContentLengthLong());
       }
       return reading.from(request.getInputStream());
     } catch (DiskFullException full) {
