@@ -216,9 +216,9 @@ paths:
       tags: [jobs]
       summary: Show the status of a job
       description: >-
-        Any peer answers. A job is for its submitter, its readers and the administrators of its peer. For other clients,
-        or if its requester cannot be reached, the answer has only what the broadcast outcome says, and outcomeOnly is
-        true.
+        A job is for its submitter, its readers and the administrators of its peer. For other clients,
+        or at a peer whose store lacks the job, the answer has only what the broadcast outcome says, and outcomeOnly is
+        true. Without an outcome the answer is 404, which names the requester to ask if this peer knows it.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -2008,7 +2008,7 @@ components:
       name: reader
       in: query
       description: A further client that may read and cancel it, as for a job; may be repeated.
-      schema: {type: array, items: {type: string, pattern: "^[!-~]([ -~]{0,252}[!-~])?$"}, maxItems: 16}
+      schema: {type: array, items: {type: string, pattern: "^[!-~]([ -~]{0,126}[!-~])?$"}, maxItems: 16}
     BatchCallback:
       name: callback
       in: query
@@ -2259,7 +2259,7 @@ components:
             type: /problems/batch-not-found
             title: Batch not found
             status: 404
-            detail: No reachable peer has a batch with this id.
+            detail: This peer has no batch with this id.
     JobNotFound:
       description: "Job not found: `job-not-found`."
       content:
@@ -2269,7 +2269,7 @@ components:
             type: /problems/job-not-found
             title: Job not found
             status: 404
-            detail: No reachable peer has a job with this id.
+            detail: This peer has no job with this id.
     NotFound:
       description: "Not found: `not-found`."
       content:
@@ -2419,7 +2419,7 @@ components:
     Unavailable:
       description: >-
         The peer cannot answer now: `issuer-unreachable`, `overloaded`, `queue-full`, `storage-unavailable`,
-        `not-accepting`, `requester-unreachable`, `too-many-streams`.
+        `not-accepting`, `too-many-streams`.
       headers:
         Retry-After:
           description: Seconds until the client should retry.
@@ -3466,11 +3466,10 @@ components:
           type: [array, "null"]
           description: >-
             Further clients that may read and cancel the job: the name of a key of this peer, or oidc: and a subject.
-            For a client of another machine add @ and the name or peer id of that machine; after a subject only the id.
           examples: [[alice]]
           items:
             type: string
-            pattern: "^[!-~]([ -~]{0,252}[!-~])?$"
+            pattern: "^[!-~]([ -~]{0,126}[!-~])?$"
           maxItems: 16
         callback:
           type: [string, "null"]
@@ -4065,7 +4064,7 @@ components:
       required: [description, status, title, type]
       example:
         {type: "/problems/job-not-found", title: "Job not found", status: 404,
-        description: "No reachable peer has a job with this id that this client may use."}
+        description: "This peer has no job with this id that this client may use."}
 
     ProblemKindPage:
       type: object
@@ -4204,7 +4203,7 @@ components:
         mediaType: {type: string, example: image/png}
         size: {type: integer, format: int64, description: Size in bytes.}
         digest: {$ref: "#/components/schemas/Digest"}
-        url: {type: string, description: "The path of getJobFile for this file. In a forwarded answer, it has the prefix of the job's requester."}
+        url: {type: string, description: "The path of getJobFile for this file."}
         gone: {type: boolean, description: True if it has been deleted. Otherwise absent.}
       required: [digest, mediaType, name, place, size, url]
 

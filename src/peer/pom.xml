@@ -24,9 +24,8 @@
     <dependency><groupId>io.soabase.record-builder</groupId><artifactId>record-builder-core</artifactId><version>${record-builder.version}</version><scope>provided</scope></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
 
-    <!-- Messages, and HTTP between peers -->
+    <!-- Messages -->
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>
-    <dependency><groupId>org.apache.httpcomponents.core5</groupId><artifactId>httpcore5</artifactId></dependency>
 
     <!-- Storage -->
     <dependency><groupId>org.springframework</groupId><artifactId>spring-context</artifactId></dependency>

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.JobQuery;
-import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobOptions;
+import io.grapevine.job.ReaderName;
 import io.grapevine.starter.Peer;
 import io.grapevine.testing.TcpRelay;
 import java.io.IOException;
@@ -105,7 +105,7 @@ class PageListsIT extends PageFixture {
         .map(retried -> retried.spec().options())
         .allMatch(options -> Duration.ofSeconds(77).equals(options.attemptTimeout()))
         .flatExtracting(JobOptions::readers)
-        .containsExactly(Client.local("alice"));
+        .containsExactly(new ReaderName("alice"));
     browser.click("Batches");
     browser.see("2 of 4 2 failed");
   }

@@ -12,7 +12,6 @@ import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.grapevine.coordination.PeerNames;
-import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.identity.KeyFile;
@@ -25,7 +24,6 @@ import io.grapevine.membership.Rights;
 import io.grapevine.network.membership.JoinClient;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
-import io.grapevine.rest.access.KeyProofs;
 import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.Peer;
 import java.io.IOException;
@@ -45,8 +43,6 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -76,7 +72,7 @@ class WhoMayIT {
   private static final String ECHO = "\"type\":\"echo\",\"labels\":{\"a\":\"secret\"},\"payload\":";
 
   /** Every column that has a name. A key with the right metrics gains nothing by it. */
-  private static final List<String> NAMED = List.of("prometheus", "rita", "ben", "boss@nas");
+  private static final List<String> NAMED = List.of("prometheus", "rita", "ben", "boss");
 
   @TempDir private static Path data;
 
@@ -214,23 +210,23 @@ class WhoMayIT {
   }
 
   @Test
-  void runNowReleaseAndDeletionAreForwardedForTheSubmitterButNotForAReader() {
+  void runNowReleaseAndDeletionAreForTheSubmitterButNotForAReader() {
     String job =
-        ada.send("POST", JOBS, "{" + ECHO + "1,\"delay\":\"2h\",\"readers\":[\"boss@nas\"]}")
+        ada.send("POST", JOBS, "{" + ECHO + "1,\"delay\":\"2h\",\"readers\":[\"ben\"]}")
             .headers()
             .firstValue("Location")
             .orElseThrow();
-    User adaAtNas = new User(nas, key("ada"));
+    User ben = user("`submit`");
 
-    assertThat(user("Member").send("POST", job + "/run", "").statusCode()).isEqualTo(403);
-    assertThat(adaAtNas.send("POST", job + "/run", "").statusCode()).isEqualTo(202);
+    assertThat(ben.send("POST", job + "/run", "").statusCode()).isEqualTo(403);
+    assertThat(ada.send("POST", job + "/run", "").statusCode()).isEqualTo(202);
     await().atMost(PATIENCE).until(() -> ada.get(job + "/result").statusCode() == 200);
 
-    assertThat(user("Member").send("POST", job + "/release", "").statusCode()).isEqualTo(403);
-    assertThat(adaAtNas.send("POST", job + "/release", "").statusCode()).isEqualTo(204);
+    assertThat(ben.send("POST", job + "/release", "").statusCode()).isEqualTo(403);
+    assertThat(ada.send("POST", job + "/release", "").statusCode()).isEqualTo(204);
 
-    assertThat(user("Member").send("DELETE", job, "").statusCode()).isEqualTo(403);
-    assertThat(adaAtNas.send("DELETE", job, "").statusCode()).isEqualTo(204);
+    assertThat(ben.send("DELETE", job, "").statusCode()).isEqualTo(403);
+    assertThat(ada.send("DELETE", job, "").statusCode()).isEqualTo(204);
     assertThat(ada.get(job + "/result").statusCode()).isEqualTo(404);
   }
 
@@ -271,26 +267,22 @@ class WhoMayIT {
   }
 
   @Test
-  void keyOfTheRequesterWorksAtAPeerThatDoesNotKnowIt() {
-    assertThat(reads(new User(nas, key("ada")), unnamed)).containsOnly(true);
-    assertThat(cancels(new User(nas, key("ada")), unnamed)).containsOnly(true);
-    assertThat(reads(new User(nas, key("rita")), named)).containsOnly(true);
-    assertThat(cancels(new User(nas, key("rita")), named)).containsOnly(false);
-    assertThat(reads(new User(nas, key("prometheus")), named)).containsOnly(false);
-    assertThat(new User(nas, key("ada")).may("GET", JOBS)).isFalse();
+  void keyThatBothPeersHaveReadsJobsOnlyAtTheirRequester() {
+    assertThat(reads(new User(nas, key("root")), named)).containsOnly(false);
   }
 
   @Test
-  void keyThatBothPeersHaveKeepsItsClientAndItsRight() {
-    assertThat(reads(new User(nas, key("root")), unnamed)).containsOnly(true);
-    assertThat(reads(new User(nas, key("ben")), named)).containsOnly(true);
-    assertThat(reads(new User(nas, key("ben")), unnamed)).containsOnly(false);
+  void readerOfAnotherMachineIsRefused() {
+    var answer = ada.send("POST", JOBS, "{" + ECHO + "1,\"readers\":[\"boss@nas\"]}");
+
+    assertThat(answer.statusCode()).isEqualTo(400);
+    assertThat(answer.body()).contains("/readers/0", "must be a client of this peer");
   }
 
   @Test
   void strangerCannotTellAJobOfAnotherPeerFromNone() {
     String none = JobId.at(1, 2, 3).toString();
-    User stranger = new User(nas, key("guess"), PeerHttp.CLIENT, "boss");
+    User stranger = new User(nas, key("guess"));
 
     HttpResponse<String> answer = stranger.get(JOBS + "/" + named.job());
 
@@ -300,44 +292,18 @@ class WhoMayIT {
   }
 
   @Test
-  void subjectIsKnownThroughAPeerWithAKeyOfAnAdministrator() throws JOSEException {
+  void subjectReadsOnlyItsOwnJobsUnlessItIsAnAdministrator() throws JOSEException {
     String result =
         JOBS + "/" + job(new User(laptop, token("ada", "submit")), List.of()) + "/result";
 
-    assertThat(new User(nas, token("ada", "read")).seesSecret(result)).isTrue();
-    assertThat(new User(nas, token("eve", "submit")).seesSecret(result)).isFalse();
-    assertThat(new User(nas, token("eve", "admin")).seesSecret(result)).isTrue();
+    assertThat(new User(laptop, token("ada", "read")).seesSecret(result)).isTrue();
+    assertThat(new User(laptop, token("eve", "submit")).seesSecret(result)).isFalse();
+    assertThat(new User(laptop, token("eve", "admin")).seesSecret(result)).isTrue();
   }
 
   @Test
-  void memberCannotPoseAsAClientOfTheRequester() {
-    JobId job = JobId.parse(unnamed.job()).orElseThrow();
-    String result = JOBS + "/" + job + "/result";
-    String proof = new KeyProofs(id(laptop), id(nas), job).ofKey(key("ada"));
-    assertThat(tunnel("GET", result, Map.of(PeerHttp.PROOF, proof))).isEqualTo(200);
-
-    for (Map<String, String> forged :
-        List.of(
-            Map.<String, String>of(),
-            Map.of(PeerHttp.CLIENT, "ada"),
-            Map.of(PeerHttp.CLIENT, "root", PeerHttp.CALLER, id(laptop).toString()),
-            Map.of("Authorization", "Bearer " + key("ada")),
-            proofOfAda(id(laptop), id(laptop), job),
-            proofOfAda(id(nas), id(nas), job),
-            proofOfAda(id(laptop), id(nas), JobId.at(1, 2, 3)))) {
-      assertThat(tunnel("GET", result, forged)).as("%s", forged).isEqualTo(404);
-    }
-  }
-
-  private static Map<String, String> proofOfAda(PeerId requester, PeerId forwarder, JobId job) {
-    return Map.of(PeerHttp.PROOF, new KeyProofs(requester, forwarder, job).ofKey(key("ada")));
-  }
-
-  @Test
-  void clientCannotPoseAsAPeerOrAsAnotherClient() {
-    String[] forged = {
-      PeerHttp.CALLER, id(nas).toString(), PeerHttp.CLIENT, "boss", "X-Client-Id", "ada"
-    };
+  void clientCannotPoseAsAnotherClient() {
+    String[] forged = {"X-Client-Id", "ada"};
 
     assertThat(reads(new User(laptop, "", forged), named)).containsOnly(false);
     assertThat(reads(new User(laptop, key("ben"), forged), unnamed)).containsOnly(false);
@@ -381,39 +347,6 @@ class WhoMayIT {
   private static String idOf(HttpResponse<String> answer) {
     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(202);
     return JsonMapper.shared().readTree(answer.body()).path("id").asString();
-  }
-
-  @Test
-  void memberReachesOnlyForwardableCalls() {
-    String job = JOBS + "/" + unnamed.job();
-    for (String call :
-        List.of(
-            "GET " + JOBS,
-            "GET " + JOBS + "/",
-            "HEAD " + JOBS,
-            "GET /actuator/env",
-            "GET /v3/api-docs",
-            "GET " + JOBS + "/events",
-            "POST /api/v1/network/invitations",
-            "POST " + JOBS,
-            "POST " + job,
-            "PUT " + job,
-            "DELETE " + job + "/result")) {
-      String[] parts = call.split(" ", 2);
-      assertThat(tunnel(parts[0], parts[1], Map.of(PeerHttp.CLIENT, "boss")))
-          .as(call)
-          .isEqualTo(401);
-    }
-  }
-
-  /** The status of a call that the NAS sends to the laptop by itself; 0 if it is cut off. */
-  private int tunnel(String method, String path, Map<String, String> headers) {
-    try (PeerHttp.Response answer =
-        nas.getBean(PeerHttp.class).call(id(laptop), method, path, headers, PATIENCE)) {
-      return answer.status();
-    } catch (IOException _) {
-      return 0;
-    }
   }
 
   private static String key(String name) {
@@ -527,11 +460,10 @@ class WhoMayIT {
       return status != 401 && status != 403;
     }
 
-    /** A member has only its connection to the laptop for that. */
+    /** Makes the call at the laptop, even if this client has its key from another peer. */
     boolean mayAtLaptop(String method, String path) {
-      return peer.equals(laptop)
-          ? may(method, path)
-          : !Set.of(0, 401, 403).contains(tunnel(method, path, Map.of()));
+      return new User(laptop, "", headers.stream().skip(2).toArray(String[]::new))
+          .may(method, path);
     }
   }
 }

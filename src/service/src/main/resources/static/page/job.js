@@ -195,7 +195,7 @@ function summary(job) {
     job.status === 'FAILED' && !job.children && replayHint(job),
     job.waitsFor && !(job.retrying && due) && h('p', { class: 'note warn', role: 'status' }, job.waitsFor),
     job.outcomeOnly && h('p', { class: 'note warn' }, machine(job.requester, job.requesterName),
-      ' accepted the job. It cannot be reached, or the job is that of another client. Only its outcome is known here.'),
+      ' accepted the job. Its submitter can see the details there. Only its outcome is known here.'),
   ];
 }
 

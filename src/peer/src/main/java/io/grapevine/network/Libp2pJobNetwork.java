@@ -3,7 +3,6 @@ package io.grapevine.network;
 import io.grapevine.coordination.JobNetwork;
 import io.grapevine.coordination.NetworkEvents;
 import io.grapevine.coordination.NetworkSnapshot;
-import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;
@@ -111,15 +110,6 @@ public final class Libp2pJobNetwork implements JobNetwork {
       throw new IllegalStateException("the network was not started");
     }
     return started;
-  }
-
-  /**
-   * HTTP between peers. Usable after the start.
-   *
-   * @param serves whether other peers may call this one
-   */
-  public PeerHttp http(boolean serves) {
-    return new HttpTunnel(network.host(), serves, config.permissions());
   }
 
   @Override

@@ -29,9 +29,6 @@ public final class Topics {
   /** Stream on which a worker describes a work type. */
   public static final String WORK_TYPE_PROTOCOL = "/grapevine/1/work-type";
 
-  /** Stream of one HTTP call, named by the libp2p specification "HTTP". */
-  public static final String HTTP_PROTOCOL = "/http/1.1";
-
   /** All stream protocols above. */
   public static final List<String> PROTOCOLS =
       List.of(
@@ -40,8 +37,7 @@ public final class Topics {
           FILES_PROTOCOL,
           ATTEMPT_PROTOCOL,
           LEDGER_PROTOCOL,
-          WORK_TYPE_PROTOCOL,
-          HTTP_PROTOCOL);
+          WORK_TYPE_PROTOCOL);
 
   private static final String OFFERS = "/grapevine/1/offers/";
 

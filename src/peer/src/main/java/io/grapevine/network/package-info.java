@@ -7,7 +7,6 @@
  *   <li>{@code BidSenders} and {@code BidReceiver}: bids and refusals
  *   <li>{@code OutgoingAttempts} and {@code IncomingAttempts}: the attempts on each {@code
  *       WorkStream}, seen by the requester and by the worker
- *   <li>{@code HttpTunnel}: HTTP between peers
  *   <li>{@code wire}: codecs; {@code ledgersync}: outcomes that gossip did not deliver; {@code
  *       membership}: the key of a private network
  * </ul>

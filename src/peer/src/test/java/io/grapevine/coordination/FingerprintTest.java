@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.BackoffPolicy;
-import io.grapevine.job.Client;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
@@ -12,6 +11,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.Priority;
+import io.grapevine.job.ReaderName;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
@@ -59,7 +59,7 @@ class FingerprintTest {
             .attemptTimeout(minute)
             .workers(Set.of(JobSamples.peer(5), JobSamples.peer(6)))
             .preferredWorker(JobSamples.peer(5))
-            .readers(List.of(new Client("bob", JobSamples.peer(7))))
+            .readers(List.of(new ReaderName("bob")))
             .callback("https://example.com/")
             .runAt(Instant.EPOCH)
             .delay(minute)
@@ -71,7 +71,7 @@ class FingerprintTest {
             .payloadFrom(JobId.at(7, 8, 9));
 
     assertThat(of(all).hex())
-        .isEqualTo("1635f4b61ba55d02fcd0e958a2c204b91f847df1378076021968b9006ba298b1");
+        .isEqualTo("5c886a748340bbb013a8b3cbbc68d656965eaf5b0498a263d0f12649f5bfb269");
   }
 
   @Test

@@ -42,7 +42,6 @@ import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Randomised;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -53,7 +52,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -149,26 +147,6 @@ class HostileWorkerTest {
       assertThat(stream.read()).isEqualTo(new WorkMessage.Reset());
     }
     assertThat(events.workerEvents).isEmpty();
-  }
-
-  @Test
-  void forwardedCallNeverReachesTheApi() throws Exception {
-    AtomicBoolean reached = new AtomicBoolean();
-    new HttpTunnel(victim.host(), true, permissions)
-        .serve(
-            () -> {
-              reached.set(true);
-              return new InetSocketAddress(0);
-            },
-            "");
-    hostile.host.connect(key.peerId(), victim.host().addresses(), OutgoingFixture.PATIENT);
-    HttpTunnel caller = new HttpTunnel(hostile.host, false, Networks.NO_RESTRICTIONS);
-    String path = "/api/v1/jobs/" + JobId.at(1, 2, 3);
-
-    assertThatThrownBy(
-            () -> caller.call(key.peerId(), "GET", path, Map.of(), OutgoingFixture.PATIENT))
-        .isInstanceOf(IOException.class);
-    assertThat(reached).isFalse();
   }
 
   @Test

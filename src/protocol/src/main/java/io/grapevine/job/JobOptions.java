@@ -58,7 +58,7 @@ public record JobOptions(
     @Nullable Duration attemptTimeout,
     Set<PeerId> workers,
     @Nullable PeerId preferredWorker,
-    @Nullable List<Client> readers,
+    @Nullable List<ReaderName> readers,
     @Nullable String callback,
     @Nullable Instant runAt,
     @Nullable Duration delay,

@@ -36,7 +36,7 @@ class OptionRulesTest {
           .attemptTimeout(MINUTE)
           .workers(Set.of(JobSamples.peer(5)))
           .preferredWorker(JobSamples.peer(5))
-          .readers(List.of(Client.local("bob")))
+          .readers(List.of(new ReaderName("bob")))
           .callback("https://example.com/")
           .runAt(Instant.EPOCH)
           .delay(MINUTE)

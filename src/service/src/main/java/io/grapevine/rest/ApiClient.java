@@ -1,6 +1,5 @@
 package io.grapevine.rest;
 
-import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.rest.access.Access;
 import jakarta.servlet.http.HttpServletRequest;
 
@@ -32,13 +31,6 @@ public final class ApiClient {
    * may share a key and clients may share an address.
    */
   public String subscriber() {
-    return isForwarded()
-        ? String.valueOf(request.getHeader(PeerHttp.CALLER))
-        : request.getRemoteUser() + "@" + request.getRemoteAddr();
-  }
-
-  /** Whether it calls through another peer. */
-  public boolean isForwarded() {
-    return Access.isForwarded(request);
+    return request.getRemoteUser() + "@" + request.getRemoteAddr();
   }
 }

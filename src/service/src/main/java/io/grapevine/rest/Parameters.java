@@ -2,6 +2,7 @@ package io.grapevine.rest;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Client;
 import io.grapevine.job.JobId;
@@ -9,6 +10,7 @@ import io.grapevine.job.Labels;
 import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.access.Access;
+import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ValidationError;
@@ -18,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.springframework.security.core.Authentication;
 
 /**
  * Parses the parameters and headers that type conversion and Bean Validation cannot handle. Errors
@@ -47,8 +50,8 @@ public final class Parameters {
     return ProblemException.of(
         type,
         JobId.parse(id).isPresent()
-            ? ("No reachable peer has %s %s for this client. It belongs to another client, it ended"
-                    + " longer ago than jobs are kept, or the peer that accepted it is off.")
+            ? ("This peer has no %s %s for this client. It belongs to another client, it ended"
+                    + " longer ago than jobs are kept, or another peer accepted it.")
                 .formatted(what, id)
             : "The id of a %s is a UUID. Take it from the answer to the submission."
                 .formatted(what));
@@ -151,6 +154,16 @@ public final class Parameters {
     }
     String name = header.isEmpty() ? null : request.getHeader(header);
     return name == null ? request.getRemoteAddr() : printable(header, name, MAX_CLIENT_LENGTH);
+  }
+
+  /** Identifies the client of a call for the access rule of jobs. */
+  public static Caller caller(HttpServletRequest request) {
+    if (!(request.getUserPrincipal() instanceof Authentication proven)) {
+      return Caller.ANONYMOUS;
+    }
+    return AccessLevel.ADMIN.isGrantedTo(proven)
+        ? Caller.ADMINISTRATOR
+        : Caller.named(client(request, ""));
   }
 
   private static String printable(String header, String text, int maxLength) {

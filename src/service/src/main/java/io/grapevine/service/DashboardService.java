@@ -9,7 +9,6 @@ import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.ScheduleService;
 import io.grapevine.coordination.WorkCatalog;
-import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.network.membership.Membership;
@@ -72,7 +71,6 @@ public final class DashboardService {
           NetworkProperties.class,
           OutcomeLedger.class,
           Peer.class,
-          PeerHttp.class,
           PeerNames.class,
           PeerProperties.class,
           Queues.class,

@@ -11,7 +11,6 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;
 import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.AccessRules;
-import io.grapevine.rest.access.Forwardable;
 import io.grapevine.rest.binding.RawJson;
 import io.grapevine.rest.model.JobSubmission;
 import io.grapevine.rest.model.RequirementsView;
@@ -164,14 +163,6 @@ class ContractAgreementTest extends RestTest {
           .as(route.name())
           .isEqualTo(needed == null ? List.of() : List.of(needed.authority()));
     }
-  }
-
-  @Test
-  void callsAboutOneJobAreForwardable() {
-    assertThat(routes())
-        .filteredOn(route -> AccessRules.isAboutOneJob(route.handler()))
-        .isNotEmpty()
-        .allMatch(route -> route.handler().hasMethodAnnotation(Forwardable.class));
   }
 
   @Test

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Queues;
-import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.coordination.peer.Schedules;
@@ -21,7 +20,6 @@ import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.PeerSettings;
 import java.io.IOException;
 import java.net.Socket;
-import java.net.SocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -33,7 +31,6 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -222,22 +219,6 @@ public abstract class RestTest {
     @Bean
     LoginStore loginStore(Database database) {
       return LoginStore.open(database);
-    }
-
-    /** No other peer can be reached. */
-    @Bean
-    PeerHttp peerHttp() {
-      return new PeerHttp() {
-        @Override
-        public Response call(
-            PeerId peer, String method, String target, Map<String, String> headers, Duration limit)
-            throws IOException {
-          throw new IOException(peer + " is off");
-        }
-
-        @Override
-        public void serve(Supplier<SocketAddress> server, String contextPath) {}
-      };
     }
 
     @Bean

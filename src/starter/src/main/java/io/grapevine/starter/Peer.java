@@ -1,7 +1,6 @@
 package io.grapevine.starter;
 
 import io.grapevine.coordination.CallbackAdmission;
-import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.coordination.peer.Schedules;
 import io.grapevine.ledger.OutcomeLedger;
@@ -25,7 +24,6 @@ import org.jspecify.annotations.Nullable;
  * @param network the libp2p stack; programs can register further protocols and topics
  * @param coordination answers clients
  * @param schedules make jobs by the clock
- * @param http connects to the HTTP API of other peers
  * @param workTypes of this peer and of its workers
  * @param backend has the peer's jobs, queues and schedules
  * @param callbacks notifies clients that their jobs have ended, if this peer is the service
@@ -37,7 +35,6 @@ public record Peer(
     PeerNetwork network,
     PeerCoordination coordination,
     Schedules schedules,
-    PeerHttp http,
     WorkTypeDirectory workTypes,
     SqlBackend backend,
     CallbackAdmission callbacks,

@@ -7,7 +7,6 @@ import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.ScheduleGuard;
 import io.grapevine.coordination.ScheduleService;
-import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.ledger.OutcomeLedger;
@@ -203,11 +202,6 @@ public class PeerAutoConfiguration {
   @Bean
   Queues grapevineQueues(Peer peer) {
     return peer.backend().queues();
-  }
-
-  @Bean
-  PeerHttp grapevinePeerHttp(Peer peer) {
-    return peer.http();
   }
 
   @Bean

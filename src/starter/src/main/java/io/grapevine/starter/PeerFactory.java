@@ -233,7 +233,6 @@ final class PeerFactory {
             peers,
             coordination,
             schedules,
-            exchange.http(!network.open()),
             new WorkTypeDirectory(
                 host, enabledTypes(), coordination::workers, permissions, observers.network()),
             backend,

@@ -9,12 +9,12 @@ import io.grapevine.coordination.Cron;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.job.BackoffPolicy;
-import io.grapevine.job.Client;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.Labels;
+import io.grapevine.job.ReaderName;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.job.selection.SelectionPolicy;
@@ -187,9 +187,11 @@ final class PeerJobBuilder implements JobBuilder {
 
   @Override
   public JobBuilder readers(String... clients) {
-    Assert.isTrue(
-        Arrays.stream(clients).allMatch(Client::isName), "A reader needs the name of a client.");
-    options.readers(Arrays.stream(clients).map(Client::local).toList());
+    try {
+      options.readers(Arrays.stream(clients).map(ReaderName::parse).toList());
+    } catch (IllegalArgumentException invalid) {
+      throw new IllegalArgumentException("A reader " + invalid.getMessage() + ".", invalid);
+    }
     return this;
   }
 

@@ -23,17 +23,13 @@ import io.grapevine.network.membership.Membership;
 import io.grapevine.starter.TestApplications.WithDatabase;
 import io.grapevine.storage.jobs.TestSupport;
 import io.grapevine.storage.sql.TestPostgres;
-import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -165,21 +161,6 @@ class DeploymentTest {
     assertThat(attemptsOfDead(remote, ofGuest)).isEmpty();
     Peer peer = application.getBean(Peer.class);
     Peer guest = worker.getBean(Peer.class);
-    var reached = new AtomicBoolean();
-    peer.http()
-        .serve(
-            () -> {
-              reached.set(true);
-              return new InetSocketAddress(0);
-            },
-            "");
-    assertThatThrownBy(
-            () ->
-                guest
-                    .http()
-                    .call(peer.peerId(), "GET", "/api/v1/jobs/" + broken, Map.of(), PATIENCE))
-        .isInstanceOf(IOException.class);
-    assertThat(reached).as("the REST API was reached").isFalse();
     var outcome = guest.store().find(ClientViews.internal(ofGuest)).map(Job::outcome).orElseThrow();
     assertThat(peer.limits().permissions().isRestricted(outcome.requester())).isTrue();
     assertThat(peer.ledger().find(outcome.requester(), outcome.job())).isEmpty();

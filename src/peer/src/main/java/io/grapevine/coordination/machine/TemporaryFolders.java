@@ -42,7 +42,7 @@ public final class TemporaryFolders {
     return root;
   }
 
-  /** Creates an empty folder. Its name is short, since the path of a Unix socket must be. */
+  /** Creates an empty folder. */
   public static synchronized Path create() throws IOException {
     Path folder = root().resolve(Integer.toString(++count));
     PrivateFiles.createDirectories(folder);

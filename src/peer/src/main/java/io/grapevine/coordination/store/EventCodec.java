@@ -2,11 +2,14 @@ package io.grapevine.coordination.store;
 
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.ReaderName;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
@@ -30,6 +33,7 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.ValueDeserializer;
 import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.annotation.JsonDeserialize;
 import tools.jackson.databind.annotation.JsonSerialize;
 import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.exc.InvalidTypeIdException;
@@ -131,6 +135,7 @@ public final class EventCodec {
         .addModule(texts)
         .addMixIn(JobEvent.class, Tagged.class)
         .addMixIn(Receipt.class, Unsigned.class)
+        .addMixIn(JobOptions.class, WithLocalReaders.class)
         .registerSubtypes(
             new NamedType(JobEvent.Submitted.class, "SUBMITTED"),
             new NamedType(JobEvent.Released.class, "RELEASED"),
@@ -173,6 +178,30 @@ public final class EventCodec {
     @Override
     public String convert(Bytes envelope) {
       return "";
+    }
+  }
+
+  /**
+   * Earlier builds also stored readers that are clients of other peers. They are dropped, because
+   * ignoring only their {@code peer} would give the job to a local client of the same name.
+   */
+  private interface WithLocalReaders {
+    @SuppressWarnings("unused") // Jackson copies the annotation to the record.
+    @JsonProperty // Without it, Jackson discards the hidden accessor with its converter.
+    @JsonDeserialize(converter = LocalReaders.class)
+    List<ReaderName> readers();
+  }
+
+  private record StoredReader(String name, @Nullable String peer) {}
+
+  private static final class LocalReaders
+      extends StdConverter<List<StoredReader>, List<ReaderName>> {
+    @Override
+    public List<ReaderName> convert(List<StoredReader> stored) {
+      return stored.stream()
+          .filter(reader -> reader.peer() == null)
+          .map(reader -> new ReaderName(reader.name()))
+          .toList();
     }
   }
 

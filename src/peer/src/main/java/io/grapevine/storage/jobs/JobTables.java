@@ -11,7 +11,6 @@ import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.StoredQueue.Reason;
 import io.grapevine.coordination.store.EventCodec;
-import io.grapevine.job.Client;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
@@ -23,6 +22,7 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
+import io.grapevine.job.ReaderName;
 import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent;
@@ -263,12 +263,12 @@ final class JobTables {
         files.noteChange(batch, needed);
       }
     }
-    for (Client client : Caller.clientsOf(job)) {
-      if (!client.toString().equals(job.client())) {
+    if (job.options().readers() != null) {
+      for (ReaderName reader : job.options().readers()) {
         batch.add(
             "INSERT INTO job_readers (job, client) VALUES (?, ?) ON CONFLICT DO NOTHING",
             id,
-            client.toString());
+            reader.name());
       }
     }
     for (Map.Entry<String, String> label : job.options().labels().entrySet()) {
@@ -863,14 +863,16 @@ final class JobTables {
    * afterwards.
    */
   private static void restrict(WhereClause where, Caller caller) {
-    StringBuilder any = new StringBuilder("(1 = 0");
-    List<String> values = new ArrayList<>();
-    for (Client name : caller.names()) {
-      any.append(" OR client = ? OR EXISTS (SELECT 1 FROM job_readers readers")
-          .append(" WHERE readers.job = jobs.id AND readers.client = ?)");
-      values.addAll(List.of(name.toString(), name.toString()));
+    String name = caller.name();
+    if (name == null) {
+      where.and("1 = 0");
+      return;
     }
-    where.and(any + ")", values.toArray());
+    where.and(
+        "(client = ? OR EXISTS (SELECT 1 FROM job_readers readers"
+            + " WHERE readers.job = jobs.id AND readers.client = ?))",
+        name,
+        name);
   }
 
   private List<JobId> ids(WhereClause where, String order) {

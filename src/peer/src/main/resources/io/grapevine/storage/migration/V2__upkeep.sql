@@ -59,3 +59,12 @@ DROP INDEX jobs_dead;
 CREATE INDEX jobs_listed ON jobs (coalesce(outcome, status), id, type, client, batch, retried_by)
   WHERE parent IS NULL AND coalesce(outcome, status) IS NOT NULL;
 CREATE INDEX jobs_by_worker ON jobs (worker, id) WHERE worker IS NOT NULL;
+
+-- Readers --------------------------------------------------------------------------------------------------------------
+
+-- A client of another peer is no longer a reader. Its row ends in @ and a peer id, which has 52 characters and, unlike
+-- the domain in the name of an OIDC user, no dot.
+DELETE FROM job_readers
+WHERE length(client) > 53
+  AND substr(client, length(client) - 52) LIKE '@12%'
+  AND substr(client, length(client) - 52) NOT LIKE '%.%';

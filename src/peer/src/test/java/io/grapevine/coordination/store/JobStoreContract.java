@@ -19,7 +19,6 @@ import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -27,6 +26,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.ReaderName;
 import io.grapevine.job.data.Digest;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.JobSamples;
@@ -198,14 +198,15 @@ public abstract class JobStoreContract {
   @Test
   void pageOfAClientIsFullOfItsOwnJobsAndThoseThatNameIt() {
     store.admit(submittedBy(1, "ada"), null, null).join();
-    store.admit(submittedBy(2, "ben", Client.local("ada")), null, null).join();
-    store.admit(submittedBy(3, "ben", new Client("ada", peer(7))), null, null).join();
+    store.admit(submittedBy(2, "ben", new ReaderName("ada")), null, null).join();
+    store.admit(submittedBy(3, "ben", new ReaderName("adam")), null, null).join();
     store.admit(submittedBy(4, "ben"), null, null).join();
 
     assertThat(ids(store.list(ofClient("ada")))).containsExactly(job(2), job(1));
   }
 
-  protected static JobEvent.Submitted submittedBy(int number, String client, Client... readers) {
+  protected static JobEvent.Submitted submittedBy(
+      int number, String client, ReaderName... readers) {
     JobSpec plain = submitted(number).spec();
     JobOptions options = plain.options().toBuilder().readers(List.of(readers)).build();
     JobSpec spec = new JobSpec(plain.id(), plain.type(), plain.payload(), options, null, client);
@@ -213,7 +214,7 @@ public abstract class JobStoreContract {
   }
 
   protected static JobQuery ofClient(String name) {
-    return JobQuery.builder(2).caller(Caller.local(name)).build();
+    return JobQuery.builder(2).caller(Caller.named(name)).build();
   }
 
   @Test

@@ -17,7 +17,6 @@ import io.grapevine.coordination.StoreLimits;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.machine.DiskFullException;
-import io.grapevine.job.Client;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
@@ -32,6 +31,7 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Priority;
+import io.grapevine.job.ReaderName;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.selection.Comparison;
@@ -392,7 +392,7 @@ abstract class JobTreesContract {
                 echoes(1),
                 JobOptions.builder()
                     .priority(Priority.LOW)
-                    .readers(List.of(new Client("bob", peer.id())))
+                    .readers(List.of(new ReaderName("bob")))
                     .workers(Set.of(peer.id()))
                     .requirements(softRequirement())));
     assertResult(parent, "[1]");

@@ -36,9 +36,9 @@ record PolledList(String name, String sql, List<Object> values) {
     Map<String, JobQueryBuilder> lists = new TreeMap<>();
     lists.put("latest", page());
     lists.put("older", page().before(new JobId(new UUID(1, 500))));
-    lists.put("own", page().caller(Caller.local("ada")));
+    lists.put("own", page().caller(Caller.named("ada")));
     lists.put("running", page().statuses(RUNNING));
-    lists.put("own_running", page().statuses(RUNNING).caller(Caller.local("bob")));
+    lists.put("own_running", page().statuses(RUNNING).caller(Caller.named("bob")));
     lists.put("waiting", page().statuses(Set.of(JobStatus.QUEUED, JobStatus.DIALING)));
     lists.put("scheduled", page().statuses(Set.of(JobStatus.SCHEDULED)));
     lists.put("dead", page().statuses(DEAD).isRetried(false));

@@ -5,19 +5,21 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.Child;
 import io.grapevine.coordination.ChildList;
 import io.grapevine.coordination.ChildPolicy;
 import io.grapevine.coordination.Cron;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.coordination.store.EventCodec;
 import io.grapevine.job.BackoffPolicy;
-import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.FileList;
@@ -30,7 +32,9 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Priority;
+import io.grapevine.job.ReaderName;
 import io.grapevine.job.data.Blob;
+import io.grapevine.job.data.Digest;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
@@ -44,6 +48,7 @@ import io.grapevine.testing.JobSamples;
 import io.grapevine.work.runner.HandlerCatalog;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -129,10 +134,49 @@ class ReleasedStoreTest {
   void idempotencyKeyRecallsItsJobOnlyForAnIdenticalRequest() {
     try (Database database = Database.open(DatabaseConfig.of(url));
         SqlJobStore store = open(database)) {
-      assertThat(recall(store, order(3)))
+      // The recorded request named a reader of another peer, which no request can do any more.
+      var recorded =
+          new JobStore.Key(
+              order(3).key().orElseThrow().value(),
+              new Digest("5427634f7f7e42d36e981c06f5834139593183fd322d030c641ca5e55431e542"));
+      assertThat(store.recall(recorded, id -> spec(order(3), id)).orElseThrow())
           .isEqualTo(new Submission.Repeated(store.find(JobSamples.job(6)).orElseThrow()));
       assertThat(recall(store, order(4))).isEqualTo(new Submission.KeyConflict(JobSamples.job(6)));
     }
+  }
+
+  @Test
+  void readerOfAnotherPeerIsDroppedAndLocalReadersStay() throws SQLException {
+    String subject = "oidc:ben@12" + "x".repeat(46) + ".com";
+    try (var old = DriverManager.getConnection(url);
+        var insert =
+            old.prepareStatement("INSERT INTO job_readers SELECT job, ? FROM job_readers")) {
+      insert.setString(1, subject);
+      insert.executeUpdate();
+    }
+    try (Database database = Database.open(DatabaseConfig.of(url));
+        SqlJobStore store = open(database)) {
+      JobSpec job = store.find(JobSamples.job(6)).orElseThrow().spec();
+
+      assertThat(job.options().readers()).isNull();
+      assertThat(Caller.named("ben").mayUse(job)).isFalse();
+      assertThat(database.reads().sql("SELECT client FROM job_readers").query(String.class).list())
+          .containsExactly(subject);
+    }
+  }
+
+  /** Schedules and the outbox store their jobs as such events, too. */
+  @Test
+  void storedSubmissionKeepsOnlyItsLocalReaders() {
+    JobEvent event = submitted(spec(order(3), JobSamples.job(6)));
+    String local = "{\"name\":\"ben\"}";
+    String remote = "{\"name\":\"eve\",\"peer\":\"%s\"}".formatted(JobSamples.peer(7));
+    String stored = EventCodec.encode(event);
+
+    assertThat(stored).contains("\"readers\":[" + local + "]");
+    assertThat(dump).contains(stored.replace(local, remote.replace("eve", "ben")));
+    assertThat(EventCodec.encode(EventCodec.decode(stored.replace(local, remote + "," + local))))
+        .isEqualTo(stored);
   }
 
   @Test
@@ -225,7 +269,7 @@ class ReleasedStoreTest {
             .priority(Priority.HIGH)
             .backoff(new BackoffPolicy(Duration.ofSeconds(1), Duration.ofMinutes(1)))
             .workers(Set.of(JobSamples.peer(6)))
-            .readers(List.of(new Client("ben", JobSamples.peer(7))))
+            .readers(List.of(new ReaderName("ben")))
             .requirements(
                 new Requirements(
                     List.of(new Requirement("zone", Comparison.EQUALS, "eu")), List.of()))

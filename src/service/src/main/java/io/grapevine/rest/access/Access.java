@@ -2,12 +2,10 @@ package io.grapevine.rest.access;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.coordination.machine.UnsafeFileException;
 import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.identity.SecretFile;
-import jakarta.servlet.ServletRequest;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -84,21 +82,11 @@ public final class Access {
   }
 
   /**
-   * Whether another peer forwarded the call. Such calls have a connector of their own, which
-   * reports the port 0.
-   */
-  public static boolean isForwarded(ServletRequest request) {
-    return request.getLocalPort() == 0;
-  }
-
-  /**
-   * The account that a request's memory and disk use is charged to: the peer that forwarded it, its
-   * authenticated client, or else its IP address. The client cannot choose this name.
+   * The account that a request's memory and disk use is charged to: its authenticated client, or
+   * else its IP address. The client cannot choose this name.
    */
   public static String shareOf(HttpServletRequest request) {
-    if (isForwarded(request)) {
-      return "peer " + request.getHeader(PeerHttp.CALLER);
-    }
+
     return request.getAttribute(CLIENT) instanceof String name && !name.equals(EVERYONE)
         ? "client " + name
         : "address " + request.getRemoteAddr();

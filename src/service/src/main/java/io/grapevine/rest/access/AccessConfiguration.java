@@ -64,8 +64,7 @@ class AccessConfiguration {
       Access access,
       AccessRules rules,
       AuthenticationManager keyCheck,
-      Tokens tokens,
-      UnknownKeys unknownKeys) {
+      Tokens tokens) {
     AccessProblems problems = new AccessProblems(rules);
     http
         // CSRF tokens are not needed: browsers never attach a key automatically, and
@@ -87,11 +86,6 @@ class AccessConfiguration {
                     .anyRequest()
                     .access(
                         (caller, call) -> {
-                          if (Access.isForwarded(call.getRequest())) {
-                            // JobGate decides which client may use the job.
-                            return new AuthorizationDecision(
-                                rules.forwardableJob(call.getRequest()).isPresent());
-                          }
                           AccessLevel needed = rules.neededFor(call.getRequest());
                           return needed == null
                               ? new AuthorizationDecision(true)
@@ -99,13 +93,7 @@ class AccessConfiguration {
                                   .authorize(caller, call);
                         }));
     http.addFilterBefore(
-        new KeyFilter(
-            access,
-            keyCheck,
-            tokens,
-            new GuessLimit(InstantSource.system()),
-            unknownKeys,
-            problems),
+        new KeyFilter(access, keyCheck, tokens, new GuessLimit(InstantSource.system()), problems),
         AnonymousAuthenticationFilter.class);
     return http.build();
   }

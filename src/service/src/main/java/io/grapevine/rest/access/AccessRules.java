@@ -1,13 +1,11 @@
 package io.grapevine.rest.access;
 
-import io.grapevine.job.JobId;
 import jakarta.annotation.security.PermitAll;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -16,7 +14,6 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.http.server.PathContainer;
 import org.springframework.http.server.RequestPath;
 import org.springframework.util.Assert;
-import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RequestMethod;
 import org.springframework.web.method.HandlerMethod;
 import org.springframework.web.servlet.mvc.method.RequestMappingInfo;
@@ -24,9 +21,9 @@ import org.springframework.web.util.pattern.PathPattern;
 import org.springframework.web.util.pattern.PathPatternParser;
 
 /**
- * Finds the right that an HTTP call needs, and whether it may be forwarded. Controller methods
- * declare both with {@link Requires} and {@link Forwardable}. Actuator, Swagger UI and static files
- * are listed here, and any other call needs {@link AccessLevel#ADMIN}.
+ * Finds the right that an HTTP call needs. Controller methods declare it with {@link Requires}.
+ * Actuator, Swagger UI and static files are listed here, and any other call needs {@link
+ * AccessLevel#ADMIN}.
  *
  * <p>The security filters ask before Spring MVC has chosen a method, and that choice also depends
  * on media types. So if several methods match a path, the strictest declaration applies.
@@ -59,11 +56,7 @@ public final class AccessRules implements SmartInitializingSingleton {
    * @param methods empty for all
    * @param right null if the call needs no key
    */
-  private record Route(
-      PathPattern path,
-      Set<RequestMethod> methods,
-      @Nullable AccessLevel right,
-      boolean isForwardable) {}
+  private record Route(PathPattern path, Set<RequestMethod> methods, @Nullable AccessLevel right) {}
 
   AccessRules(Supplier<Map<RequestMappingInfo, HandlerMethod>> handlers) {
     this.handlers = handlers;
@@ -86,24 +79,12 @@ public final class AccessRules implements SmartInitializingSingleton {
           () -> handler + " does not say who may call it. Add @Requires or @PermitAll.");
       return Stream.empty();
     }
-    boolean isForwardable = handler.hasMethodAnnotation(Forwardable.class);
-    Assert.state(
-        !isForwardable || isAboutOneJob(handler),
-        () -> handler + " is @Forwardable, so it must take @PathVariable JobId id.");
+
     Set<RequestMethod> methods = mapping.getMethodsCondition().getMethods();
     AccessLevel right = requires == null ? null : requires.value();
     return mapping.getPatternValues().stream()
         .map(PathPatternParser.defaultInstance::parse)
-        .map(path -> new Route(path, methods, right, isForwardable));
-  }
-
-  /** Whether a method has the id of a job or batch in its path. */
-  public static boolean isAboutOneJob(HandlerMethod handler) {
-    return Stream.of(handler.getMethodParameters())
-        .anyMatch(
-            it ->
-                it.getParameterType() == JobId.class
-                    && it.hasParameterAnnotation(PathVariable.class));
+        .map(path -> new Route(path, methods, right));
   }
 
   /** The right that a call needs, or null if every client may make it. */
@@ -138,18 +119,6 @@ public final class AccessRules implements SmartInitializingSingleton {
   /** Whether a controller has declared this method and path. */
   boolean isDeclared(HttpServletRequest request) {
     return !matching(request, pathOf(request)).isEmpty();
-  }
-
-  /** The job or batch that a call is about; empty unless the call is {@link Forwardable}. */
-  public Optional<JobId> forwardableJob(HttpServletRequest request) {
-    PathContainer path = pathOf(request);
-    List<Route> matching = matching(request, path);
-    return matching.stream()
-        .findFirst()
-        .filter(_ -> matching.stream().allMatch(Route::isForwardable))
-        .map(route -> route.path().matchAndExtract(path))
-        .map(match -> match.getUriVariables().get("id"))
-        .flatMap(JobId::parse);
   }
 
   private List<Route> matching(HttpServletRequest request, PathContainer path) {

@@ -5,7 +5,7 @@ import io.grapevine.rest.access.Access.HashedKey;
 import org.jspecify.annotations.Nullable;
 import org.springframework.security.web.authentication.preauth.PreAuthenticatedAuthenticationToken;
 
-/** A client that acts with one of this peer's keys. The credentials are the digest of that key. */
+/** A client that acts with one of this peer's keys. */
 final class KeyAuthentication extends PreAuthenticatedAuthenticationToken {
   private static final long serialVersionUID = 1L;
 
@@ -26,7 +26,7 @@ final class KeyAuthentication extends PreAuthenticatedAuthenticationToken {
   final transient @Nullable Digest login;
 
   KeyAuthentication(HashedKey key, Evidence evidence, @Nullable Digest login) {
-    super(key.name(), key.digest(), key.right().authorities());
+    super(key.name(), "", key.right().authorities());
     this.key = key;
     this.evidence = evidence;
     this.login = login;

@@ -1,7 +1,6 @@
 package io.grapevine.rest.access;
 
 import io.grapevine.coordination.StoreAccessException;
-import io.grapevine.coordination.channel.TunnelSecret;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ProblemWriter;
@@ -35,7 +34,6 @@ final class KeyFilter extends OncePerRequestFilter {
   private final AuthenticationManager keyCheck;
   private final Tokens tokens;
   private final GuessLimit guesses;
-  private final UnknownKeys unknownKeys;
   private final AccessProblems problems;
 
   KeyFilter(
@@ -43,13 +41,11 @@ final class KeyFilter extends OncePerRequestFilter {
       AuthenticationManager keyCheck,
       Tokens tokens,
       GuessLimit guesses,
-      UnknownKeys unknownKeys,
       AccessProblems problems) {
     this.access = access;
     this.keyCheck = keyCheck;
     this.tokens = tokens;
     this.guesses = guesses;
-    this.unknownKeys = unknownKeys;
     this.problems = problems;
   }
 
@@ -57,15 +53,11 @@ final class KeyFilter extends OncePerRequestFilter {
   protected void doFilterInternal(
       HttpServletRequest request, HttpServletResponse response, FilterChain chain)
       throws ServletException, IOException {
-    if (Access.isForwarded(request)
-        && !TunnelSecret.matches(request.getHeader(TunnelSecret.HEADER))) {
-      response.setStatus(HttpServletResponse.SC_FORBIDDEN);
-      return;
-    }
+
     String key = null;
     Authentication client;
     try {
-      key = access.isOpen() || Access.isForwarded(request) ? null : header.resolve(request);
+      key = access.isOpen() ? null : header.resolve(request);
       client = key == null ? withoutKey() : byKey(key, request);
     } catch (StoreAccessException unavailable) {
       String detail = unavailable.fault().sentence() + " Retry later, or use a key.";
@@ -132,14 +124,10 @@ final class KeyFilter extends OncePerRequestFilter {
       HttpServletRequest request,
       HttpServletResponse response)
       throws IOException {
-    if (key != null && !(cause instanceof CredentialsExpiredException)) {
-      if (!awaitPermit(key, request, response)) {
-        return;
-      }
-      if (unknownKeys.forward(request, response)) {
-        guesses.accept(request.getRemoteAddr(), Tokens.digest(key));
-        return;
-      }
+    if (key != null
+        && !(cause instanceof CredentialsExpiredException)
+        && !awaitPermit(key, request, response)) {
+      return;
     }
     problems.commence(request, response, cause);
   }

@@ -11,7 +11,6 @@ import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.AccessLevel;
-import io.grapevine.rest.access.Forwardable;
 import io.grapevine.rest.access.Requires;
 import io.grapevine.rest.model.BatchView;
 import io.grapevine.rest.model.PageView;
@@ -117,7 +116,6 @@ final class BatchController {
 
   @GetMapping(PATH + "/{id}")
   @Requires(AccessLevel.READ)
-  @Forwardable
   BatchView find(@PathVariable JobId id) {
     return views.batch(batch(id));
   }
@@ -143,7 +141,6 @@ final class BatchController {
   /** Cancels a batch, and shows it. */
   @PostMapping(PATH + "/{id}/cancel")
   @Requires(AccessLevel.SUBMIT)
-  @Forwardable
   @ResponseStatus(HttpStatus.ACCEPTED)
   BatchView cancel(@PathVariable JobId id) {
     return views.batch(

@@ -18,7 +18,6 @@ import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.access.AccessLevel;
-import io.grapevine.rest.access.Forwardable;
 import io.grapevine.rest.access.Requires;
 import jakarta.servlet.http.HttpServletResponse;
 import jakarta.validation.constraints.Min;
@@ -64,7 +63,6 @@ final class BatchResultsController {
 
   @GetMapping(path = BatchController.PATH + "/{id}/results", produces = ListTypes.ITEMS)
   @Requires(AccessLevel.READ)
-  @Forwardable
   void results(
       @PathVariable JobId id,
       @RequestParam(defaultValue = "false") boolean follow,

@@ -98,7 +98,7 @@ final class EventStreams implements SmartLifecycle {
     admit(
         method,
         client,
-        new History(job, sent, client),
+        new History(job, sent),
         stream -> service.watch(job, _ -> stream.wakeUp()),
         response);
   }
@@ -119,7 +119,7 @@ final class EventStreams implements SmartLifecycle {
     admit(
         method,
         client,
-        new Changes(wanted, changes.changeOf(lastEventId), client),
+        new Changes(wanted, changes.changeOf(lastEventId)),
         stream -> changes.listen(stream::wakeUp),
         response);
   }
@@ -192,10 +192,10 @@ final class EventStreams implements SmartLifecycle {
     return open.size();
   }
 
-  /** Ends the streams of this peer's own clients, so that they move to another peer early. */
+  /** Ends the streams at once, so that their clients move to another peer early. */
   @EventListener(ContextClosedEvent.class)
   void close() {
-    open.stream().filter(stream -> !stream.isForwarded).forEach(Stream::close);
+    open.forEach(Stream::close);
   }
 
   @Override
@@ -203,9 +203,7 @@ final class EventStreams implements SmartLifecycle {
     isRunning = true;
   }
 
-  /**
-   * Closes the remaining streams. Forwarded ones were kept open while this peer finished its jobs.
-   */
+  /** Closes the streams that were opened while this peer finished its jobs. */
   @Override
   public void stop() {
     isRunning = false;
@@ -228,8 +226,7 @@ final class EventStreams implements SmartLifecycle {
     private final JobId job;
     private int sent;
 
-    History(JobId job, int sent, ApiClient client) {
-      super(client);
+    History(JobId job, int sent) {
       this.job = job;
       this.sent = sent;
     }
@@ -257,8 +254,7 @@ final class EventStreams implements SmartLifecycle {
      */
     private long sent;
 
-    Changes(JobQuery wanted, long sent, ApiClient client) {
-      super(client);
+    Changes(JobQuery wanted, long sent) {
       this.wanted = wanted;
       this.sent = sent;
     }
@@ -286,14 +282,10 @@ final class EventStreams implements SmartLifecycle {
   }
 
   private abstract class Stream {
-    final boolean isForwarded;
+
     private final Semaphore wakeUps = new Semaphore(0);
     private volatile boolean closed;
     private long writtenAt = System.nanoTime();
-
-    Stream(ApiClient client) {
-      this.isForwarded = client.isForwarded();
-    }
 
     /**
      * Sends the events that the client has not received yet. Returns true if the stream is

@@ -15,7 +15,6 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.AccessLevel;
-import io.grapevine.rest.access.Forwardable;
 import io.grapevine.rest.access.Requires;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.problem.ProblemException;
@@ -140,7 +139,6 @@ final class JobActionController {
 
   @PostMapping("/{id}/retry")
   @Requires(AccessLevel.SUBMIT)
-  @Forwardable
   ResponseEntity<JobView> retry(
       @PathVariable JobId id, SubmissionParameters changes, Caller caller) {
     Job dead = find(id);
@@ -233,7 +231,6 @@ final class JobActionController {
 
   @PostMapping("/{id}/run")
   @Requires(AccessLevel.SUBMIT)
-  @Forwardable
   @ResponseStatus(HttpStatus.ACCEPTED)
   JobView runNow(@PathVariable JobId id, Caller caller) {
     Job job = find(id);
@@ -249,7 +246,6 @@ final class JobActionController {
 
   @DeleteMapping("/{id}")
   @Requires(AccessLevel.SUBMIT)
-  @Forwardable
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void delete(@PathVariable JobId id, Caller caller) {
     Job job = find(id);
@@ -261,7 +257,6 @@ final class JobActionController {
 
   @PostMapping("/{id}/release")
   @Requires(AccessLevel.SUBMIT)
-  @Forwardable
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void release(@PathVariable JobId id, Caller caller) {
     Job job = find(id);

@@ -13,7 +13,6 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.AccessLevel;
-import io.grapevine.rest.access.Forwardable;
 import io.grapevine.rest.access.Requires;
 import io.grapevine.rest.binding.RequestRecord;
 import io.grapevine.rest.model.JobSubmission;
@@ -156,7 +155,6 @@ final class JobController {
    */
   @GetMapping("/{id}")
   @Requires(AccessLevel.READ)
-  @Forwardable
   JobView find(@PathVariable JobId id, Caller caller) {
     return store
         .find(id)
@@ -168,7 +166,6 @@ final class JobController {
 
   @PostMapping("/{id}/cancel")
   @Requires(AccessLevel.SUBMIT)
-  @Forwardable
   @ResponseStatus(HttpStatus.ACCEPTED)
   JobView cancel(@PathVariable JobId id) {
     return views.full(

@@ -10,7 +10,6 @@ import io.grapevine.job.WorkType;
 import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.AccessLevel;
-import io.grapevine.rest.access.Forwardable;
 import io.grapevine.rest.access.Requires;
 import io.grapevine.rest.model.JobEventView;
 import io.grapevine.rest.model.JobTimeline;
@@ -53,7 +52,6 @@ final class JobEventsController {
       path = JobController.PATH + "/{id}/events",
       produces = {MediaType.APPLICATION_JSON_VALUE, MediaType.TEXT_EVENT_STREAM_VALUE})
   @Requires(AccessLevel.READ)
-  @Forwardable
   @Nullable ResponseEntity<PageView<JobEventView>> events(
       @PathVariable JobId id,
       @RequestHeader("Last-Event-ID") @Nullable String lastEventId,

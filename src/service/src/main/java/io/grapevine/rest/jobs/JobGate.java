@@ -3,12 +3,11 @@ package io.grapevine.rest.jobs;
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobReader;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.rest.Parameters;
-import io.grapevine.rest.access.Access;
-import io.grapevine.rest.access.AccessRules;
-import io.grapevine.rest.access.Forwardable;
+import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import jakarta.servlet.http.HttpServletRequest;
@@ -18,22 +17,28 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.springframework.stereotype.Component;
+import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.method.HandlerMethod;
 import org.springframework.web.servlet.HandlerInterceptor;
 import org.springframework.web.servlet.HandlerMapping;
+import org.springframework.web.servlet.config.annotation.InterceptorRegistry;
+import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 
 /**
  * Intercepts every call about one job or batch, so that no controller can forget the access check
  * of {@link Caller}. For a client that may not use a job, the job does not exist. If this peer's
  * store has the job, this peer answers, even if another peer accepted the job, since peers may
- * share a database. Otherwise the call is forwarded to the requester.
+ * share a database. Otherwise the answer is the outcome from the ledger, or a 404 that names the
+ * requester to ask.
  *
  * <p>A read with {@code Prefer: wait} waits here until the job has ended, so the controllers need
  * not know that preference.
  */
-public final class JobGate implements HandlerInterceptor {
-  /** The attribute of the request that has the {@link Caller}. */
-  public static final String CALLER = "grapevine.caller";
+@Component
+final class JobGate implements HandlerInterceptor, WebMvcConfigurer {
 
   /**
    * The maximum number of concurrent long polls, since each holds a connection. Further reads are
@@ -45,67 +50,90 @@ public final class JobGate implements HandlerInterceptor {
   private final Duration maxWait;
   private final CoordinationService service;
   private final JobReader store;
-  private final Callers callers;
-  private final RequesterForwarding forwarding;
+  private final PeerNames names;
+  private final JobViews views;
 
   JobGate(
       CoordinationService service,
       JobReader store,
-      Callers callers,
-      RequesterForwarding forwarding,
-      Duration maxWait) {
-    this.maxWait = maxWait;
+      PeerNames names,
+      JobViews views,
+      RestProperties properties) {
+    this.maxWait = properties.maxWait();
     this.service = service;
     this.store = store;
-    this.callers = callers;
-    this.forwarding = forwarding;
+    this.names = names;
+    this.views = views;
+  }
+
+  @Override
+  public void addInterceptors(InterceptorRegistry registry) {
+    registry.addInterceptor(this);
   }
 
   @Override
   public boolean preHandle(HttpServletRequest request, HttpServletResponse response, Object handler)
       throws IOException {
-    if (!(handler instanceof HandlerMethod method && AccessRules.isAboutOneJob(method))) {
+    if (!(handler instanceof HandlerMethod method && isAboutOneJob(method))) {
       return true;
     }
     var variables =
         (Map<?, ?>) request.getAttribute(HandlerMapping.URI_TEMPLATE_VARIABLES_ATTRIBUTE);
     String text = String.valueOf(variables.get("id"));
-    boolean isForwardable = method.hasMethodAnnotation(Forwardable.class);
     JobId id = JobId.parse(text).orElseThrow(() -> notFound(text, request));
-    if (isForwardable && takesOptions(method) && request.getInputStream().read() >= 0) {
-      // A forwarded call has no body, so options in it would be lost.
+    if (takesOptions(method) && request.getInputStream().read() >= 0) {
+      // Options in a body would be ignored silently.
       throw ProblemException.of(
           ProblemType.INVALID_REQUEST,
           "This call has no body. Put new options into the query, as in ?attemptTimeout=2h.");
     }
-    Caller caller = callers.of(id, request, response);
-    request.setAttribute(CALLER, caller);
     // GET /jobs/{id} can fall back on the public outcome.
     boolean hasFallback =
         !request.getMethod().equals("DELETE")
             && request.getServletPath().equals(JobController.PATH + "/" + text);
     Job job = store.find(id).orElse(null);
-    if (job != null && caller.mayUse(job.spec())) {
+    if (job != null && Parameters.caller(request).mayUse(job.spec())) {
 
       awaitIfPreferred(id, request, response);
       return true;
     }
-    // A call is forwarded once at most.
-    if (job == null
-        && isForwardable
-        && !Access.isForwarded(request)
-        && forwarding.forwardKnown(id, hasFallback, request, response)) {
-      return false;
-    }
-    if (hasFallback) {
+    if (hasFallback && views.broadcastOutcome(id).isPresent()) {
       return true;
     }
-    throw notFound(text, request);
+    // The answer depends only on the id, so it does not reveal whether this store has the job.
+    String requesters = otherRequesters(id);
+    if (requesters.isEmpty()) {
+      throw notFound(text, request);
+    }
+    throw ProblemException.of(
+        request.getServletPath().startsWith(JobController.PATH)
+            ? ProblemType.JOB_NOT_FOUND
+            : ProblemType.BATCH_NOT_FOUND,
+        "This peer does not have %s for this client. Ask its requester, %s, unless the two share a database."
+            .formatted(id, requesters));
+  }
+
+  /** Names the other peers that may have made an id, which has only a few bits of their own ids. */
+  private String otherRequesters(JobId id) {
+    return id.mayBelongTo(names.self())
+        ? ""
+        : names.peers().stream()
+            .filter(id::mayBelongTo)
+            .map(names::label)
+            .collect(Collectors.joining(" or "));
+  }
+
+  private static boolean isAboutOneJob(HandlerMethod method) {
+    return Stream.of(method.getMethodParameters())
+        .anyMatch(
+            it ->
+                it.getParameterType() == JobId.class
+                    && it.hasParameterAnnotation(PathVariable.class));
   }
 
   private void awaitIfPreferred(
       JobId id, HttpServletRequest request, HttpServletResponse response) {
-    Duration wait = WaitPreference.remaining(request, maxWait).orElse(null);
+    Duration wait = WaitPreference.ofRead(request, maxWait).orElse(null);
     if (wait == null || !waits.tryAcquire()) {
       return;
     }

@@ -11,7 +11,6 @@ import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.ClientConnection;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.AccessLevel;
-import io.grapevine.rest.access.Forwardable;
 import io.grapevine.rest.access.Requires;
 import jakarta.servlet.http.HttpServletResponse;
 import jakarta.validation.constraints.Min;
@@ -48,7 +47,6 @@ final class JobLogController {
 
   @GetMapping(JobController.PATH + "/{id}/log")
   @Requires(AccessLevel.READ)
-  @Forwardable
   void log(
       @PathVariable JobId id,
       @RequestParam @Min(1) @Nullable Integer attempt,

@@ -17,7 +17,6 @@ import io.grapevine.job.data.JsonText;
 import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.AccessLevel;
-import io.grapevine.rest.access.Forwardable;
 import io.grapevine.rest.access.Requires;
 import io.grapevine.rest.model.FileView;
 import io.grapevine.rest.problem.ProblemException;
@@ -72,7 +71,6 @@ final class JobResultController {
 
   @GetMapping(JobController.PATH + "/{id}/result")
   @Requires(AccessLevel.READ)
-  @Forwardable
   @Nullable ResponseEntity<Resource> result(
       @PathVariable JobId id,
       @RequestHeader(HttpHeaders.RANGE) @Nullable String range,
@@ -86,7 +84,6 @@ final class JobResultController {
 
   @GetMapping(JobController.PATH + "/{id}/payload")
   @Requires(AccessLevel.READ)
-  @Forwardable
   @Nullable ResponseEntity<Resource> payload(
       @PathVariable JobId id,
       @RequestHeader(HttpHeaders.RANGE) @Nullable String range,
@@ -108,7 +105,6 @@ final class JobResultController {
 
   @GetMapping(JobController.PATH + "/{id}/files/{digest}")
   @Requires(AccessLevel.READ)
-  @Forwardable
   ResponseEntity<Resource> file(
       @PathVariable JobId id,
       @PathVariable Digest digest,

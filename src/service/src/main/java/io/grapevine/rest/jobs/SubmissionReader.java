@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.PayloadError;
-import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.ListTypes;
@@ -44,12 +43,10 @@ final class SubmissionReader {
       List.of(JobSubmission.class.getRecordComponents());
 
   private final RequestBinder binder;
-  private final PeerNames names;
 
   /** Reads an example, so that the first client does not wait until the classes are loaded. */
-  SubmissionReader(RequestBinder binder, PeerNames names) {
+  SubmissionReader(RequestBinder binder) {
     this.binder = binder;
-    this.names = names;
     binder.bind(
         "{\"type\":\"echo\",\"payload\":{},\"timeout\":\"PT10S\"}".getBytes(UTF_8),
         JobSubmission.class);
@@ -92,8 +89,7 @@ final class SubmissionReader {
    */
   JobRequest jobAt(
       String pointer, JobSubmission job, String client, @Nullable String idempotencyKey) {
-    JobOptions options =
-        job.toOptions(names, errors -> ValidationErrors.invalidJob(pointer, errors));
+    JobOptions options = job.toOptions(errors -> ValidationErrors.invalidJob(pointer, errors));
     return new JobRequest(job.type(), job.content(), options, client, idempotencyKey);
   }
 
@@ -144,7 +140,7 @@ final class SubmissionReader {
     return new JobRequest(
         job.type(),
         payload,
-        job.toOptions(names, SubmissionReader::invalidQuery),
+        job.toOptions(SubmissionReader::invalidQuery),
         query.client(),
         query.idempotencyKey());
   }

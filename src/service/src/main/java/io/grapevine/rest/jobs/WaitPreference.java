@@ -7,7 +7,6 @@ import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -24,31 +23,20 @@ final class WaitPreference {
   private static final Pattern WAITING_READS =
       Pattern.compile("(GET|HEAD) /api/v1/(jobs/[^/]+(/result)?|batches/[^/]+)");
 
-  private static final String DEADLINE = WaitPreference.class.getName() + ".deadline";
-
   private WaitPreference() {}
 
   /**
-   * How much longer a read of a job, a batch or a result may wait, rounded up to seconds. The time
-   * runs from the first call for this request, so a request that follows its job to another peer
-   * does not wait twice.
+   * How long a read of a job, a batch or a result may wait.
    *
-   * @return empty for any other call, if the client does not want to wait, or if the time is over
+   * @return empty for any other call, or if the client does not want to wait
    */
-  static Optional<Duration> remaining(HttpServletRequest request, Duration limit) {
-    if (request.getAttribute(DEADLINE) instanceof Long deadline) {
-      long seconds = Math.ceilDiv(deadline - System.nanoTime(), TimeUnit.SECONDS.toNanos(1));
-      return Optional.of(Duration.ofSeconds(seconds)).filter(Duration::isPositive);
-    }
-    Optional<Duration> wait =
-        parse(Parameters.header(request, "Prefer"), limit)
-            .filter(
-                _ ->
-                    WAITING_READS
-                        .matcher(request.getMethod() + " " + request.getServletPath())
-                        .matches());
-    wait.ifPresent(time -> request.setAttribute(DEADLINE, System.nanoTime() + time.toNanos()));
-    return wait;
+  static Optional<Duration> ofRead(HttpServletRequest request, Duration limit) {
+    return parse(Parameters.header(request, "Prefer"), limit)
+        .filter(
+            _ ->
+                WAITING_READS
+                    .matcher(request.getMethod() + " " + request.getServletPath())
+                    .matches());
   }
 
   /** Formats a wait for the headers {@code Prefer} and {@code Preference-Applied}. */

@@ -2,7 +2,7 @@
  * The HTTP endpoints for jobs and batches.
  *
  * <p>{@code SubmissionReader} reads and checks submissions, {@code EventStreams} sends server-sent
- * events, and {@code RequesterForwarding} forwards calls to the peer that has the job.
+ * events, and {@code JobGate} checks that a client may use a job.
  */
 @NullMarked
 package io.grapevine.rest.jobs;

@@ -6,9 +6,7 @@ import static java.util.Objects.requireNonNullElse;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.PayloadError;
-import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.BackoffPolicy;
-import io.grapevine.job.Client;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
@@ -16,6 +14,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.Labels;
 import io.grapevine.job.Priority;
+import io.grapevine.job.ReaderName;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.job.selection.SelectionPolicy;
@@ -136,7 +135,7 @@ public record JobSubmission(
         options.attemptTimeout(),
         List.copyOf(options.workers()),
         options.preferredWorker(),
-        orEmpty(options.readers()).stream().map(Client::toString).toList(),
+        orEmpty(options.readers()).stream().map(ReaderName::name).toList(),
         options.callback(),
         options.runAt(),
         options.delay(),
@@ -193,19 +192,17 @@ public record JobSubmission(
   /**
    * Converts the options of a valid submission.
    *
-   * @param names resolve the machines of readers
-   * @param refusal makes the problem for a reader that they do not resolve
+   * @param refusal makes the problem for an invalid reader
    */
-  public JobOptions toOptions(
-      PeerNames names, Function<List<PayloadError>, ProblemException> refusal) {
-    List<Client> clients = new ArrayList<>();
+  public JobOptions toOptions(Function<List<PayloadError>, ProblemException> refusal) {
+    List<ReaderName> clients = new ArrayList<>();
     try {
-      orEmpty(readers).forEach(reader -> clients.add(ClientNames.resolve(reader, names)));
-    } catch (IllegalArgumentException unclear) {
+      orEmpty(readers).forEach(reader -> clients.add(ReaderName.parse(reader)));
+    } catch (IllegalArgumentException invalid) {
       throw refusal.apply(
           List.of(
               new PayloadError(
-                  "/readers/" + clients.size(), String.valueOf(unclear.getMessage()))));
+                  "/readers/" + clients.size(), String.valueOf(invalid.getMessage()))));
     }
     // An answer shows a delay together with the time that followed from it.
     boolean isAnswer = submittedAt != null && !submittedAt.equals(RawJson.NULL);

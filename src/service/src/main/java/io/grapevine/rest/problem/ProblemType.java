@@ -47,11 +47,9 @@ public enum ProblemType {
       "Not found",
       "The resource does not exist. The API documentation of this peer lists all calls."),
   JOB_NOT_FOUND(
-      404, "Job not found", "No reachable peer has a job with this id that this client may use."),
+      404, "Job not found", "This peer has no job with this id that this client may use."),
   BATCH_NOT_FOUND(
-      404,
-      "Batch not found",
-      "No reachable peer has a batch with this id that this client may use."),
+      404, "Batch not found", "This peer has no batch with this id that this client may use."),
   METHOD_NOT_ALLOWED(
       405, "Method not allowed", "The resource exists; the header Allow lists its methods."),
   NOT_ACCEPTABLE(
@@ -112,11 +110,7 @@ public enum ProblemType {
       "Queue is full",
       "The store has as many unfinished jobs as its limits allow. Retry after the time in"
           + " Retry-After."),
-  REQUESTER_UNREACHABLE(
-      503,
-      "Requester cannot be reached",
-      "The peer that accepted the job cannot be reached. It keeps its jobs and continues them when"
-          + " it is back. Retry after the time in Retry-After."),
+
   DATA_DAMAGED(
       500,
       "Stored data is damaged",

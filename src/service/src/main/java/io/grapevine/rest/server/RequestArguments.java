@@ -9,8 +9,6 @@ import io.grapevine.rest.ArgumentResolver;
 import io.grapevine.rest.ClientConnection;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.RestProperties;
-import io.grapevine.rest.jobs.Callers;
-import io.grapevine.rest.jobs.JobGate;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.function.Function;
@@ -57,17 +55,8 @@ class RequestArguments implements WebMvcConfigurer {
     return new ArgumentResolver<>(ClientConnection.class, ClientConnection::new);
   }
 
-  /**
-   * Resolves the caller that {@link JobGate} identified. Calls that bypass the gate are never
-   * forwarded, so their caller is local.
-   */
   @Bean
   ArgumentResolver<Caller> callerResolver() {
-    return new ArgumentResolver<>(
-        Caller.class,
-        request ->
-            request.getAttribute(JobGate.CALLER) instanceof Caller caller
-                ? caller
-                : Callers.local(request));
+    return new ArgumentResolver<>(Caller.class, Parameters::caller);
   }
 }

@@ -17,7 +17,6 @@ import org.springframework.web.servlet.mvc.method.annotation.RequestMappingHandl
 
 class AccessRulesTest {
   private final AccessRules rules = rulesOf(Orders.class);
-  private static final JobId JOB = JobId.at(1, 2, 3);
 
   @ParameterizedTest
   @ValueSource(strings = {"/actuator/env", "/actuator/heapdump", "/actuator/configprops/x"})
@@ -51,26 +50,10 @@ class AccessRulesTest {
   }
 
   @Test
-  void callIsForwardableOnlyIfItsMethodSaysSo() {
-    assertThat(rules.forwardableJob(new MockHttpServletRequest("GET", "/orders/" + JOB)))
-        .contains(JOB);
-    assertThat(rules.forwardableJob(new MockHttpServletRequest("DELETE", "/orders/" + JOB)))
-        .isEmpty();
-    assertThat(rules.forwardableJob(new MockHttpServletRequest("GET", "/orders/secret"))).isEmpty();
-  }
-
-  @Test
   void methodWithoutADeclarationFailsTheStart() {
     assertThatIllegalStateException()
         .isThrownBy(() -> rulesOf(Undeclared.class))
         .withMessageContainingAll("Undeclared#list", "@Requires");
-  }
-
-  @Test
-  void forwardableMethodWithoutAJobFailsTheStart() {
-    assertThatIllegalStateException()
-        .isThrownBy(() -> rulesOf(Unguarded.class))
-        .withMessageContaining("JobId id");
   }
 
   /** The classes lack {@code @Controller}, so that the scan of other tests does not find them. */
@@ -94,7 +77,6 @@ class AccessRulesTest {
   static class Orders {
     @GetMapping("/orders/{id}")
     @Requires(AccessLevel.READ)
-    @Forwardable
     void find(@PathVariable JobId id) {}
 
     @DeleteMapping("/orders/{id}")
@@ -108,13 +90,6 @@ class AccessRulesTest {
 
   static class Undeclared {
     @GetMapping("/orders")
-    void list() {}
-  }
-
-  static class Unguarded {
-    @GetMapping("/orders")
-    @Requires(AccessLevel.READ)
-    @Forwardable
     void list() {}
   }
 }

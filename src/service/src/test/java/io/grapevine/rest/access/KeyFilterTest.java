@@ -79,7 +79,7 @@ class KeyFilterTest {
       tokens = new Tokens(access, LoginStore.open(database), () -> now);
       var check = new KeyCheck(access, null, new JwtAuthenticationConverter());
       var problems = new AccessProblems(new AccessRules(Map::of));
-      filter = new KeyFilter(access, check, tokens, guesses, (_, _) -> false, problems);
+      filter = new KeyFilter(access, check, tokens, guesses, problems);
     }
 
     String token() {

@@ -9,7 +9,6 @@ import io.grapevine.libp2p.fuzz.DecoderFuzz;
 import io.grapevine.libp2p.fuzz.FuzzTarget;
 import io.grapevine.rest.binding.RequestBinder;
 import io.grapevine.rest.problem.ProblemException;
-import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.JobSamples;
 import jakarta.validation.Validation;
 import java.io.IOException;
@@ -20,10 +19,9 @@ public final class BodyFuzz {
   /** A parser of JSON for each item, and the shortest item takes two bytes of the longest input. */
   private static final int ALLOWANCE_BYTES = 2048 * 1536;
 
-  private static final FakeCoordinationService service = new FakeCoordinationService();
   private static final RequestBinder BINDER =
       new RequestBinder(Validation.buildDefaultValidatorFactory().getValidator());
-  private static final SubmissionReader READER = new SubmissionReader(BINDER, service.names());
+  private static final SubmissionReader READER = new SubmissionReader(BINDER);
 
   private BodyFuzz() {}
 

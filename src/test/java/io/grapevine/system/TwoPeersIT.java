@@ -5,8 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.Peer;
-import java.io.IOException;
-import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -37,7 +35,7 @@ import tools.jackson.databind.json.JsonMapper;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-class AnyPeerAnswersIT {
+class TwoPeersIT {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   /** Of the requester; the client of the other peer does not have it. */
@@ -73,97 +71,6 @@ class AnyPeerAnswersIT {
   }
 
   @Test
-  void anyPeerAnswersAllCallsAboutAJob() throws Exception {
-    String done = submit("{\"type\":\"echo\",\"payload\":{\"a\":1}}", "wait=20");
-
-    JsonNode job = get(other, "/api/v1/jobs/" + done);
-    assertThat(job).isEqualTo(get(requester, "/api/v1/jobs/" + done));
-    assertThat(job.path("status").asString()).isEqualTo("SUCCEEDED");
-    HttpResponse<String> result = send(other, "/api/v1/jobs/" + done + "/result", "GET");
-    assertThat(result.body()).isEqualTo("{\"a\":1}");
-    assertThat(result.headers().firstValue("Content-Type")).contains("application/json");
-    assertThat(result.headers().firstValue("Content-Security-Policy")).isPresent();
-    assertThat(get(other, "/api/v1/jobs/" + done + "/events").path("items").size()).isPositive();
-  }
-
-  @Test
-  @Order(Order.DEFAULT + 1) // Adds a peer.
-  void jobsAreNotReadableByOtherPeersOfAnOpenNetwork() throws Exception {
-    ConfigurableApplicationContext open =
-        start(
-            "open",
-            "--grapevine.network.open=true",
-            "--grapevine.network.bootstrap=" + address(requester));
-    awaitKnownToOther(open);
-    String secret = submit(open, "{\"type\":\"echo\",\"payload\":\"secret\"}", "wait=20");
-
-    assertThat(send(open, "/api/v1/jobs/" + secret, "GET").body()).contains("secret");
-    assertThat(send(other, "/api/v1/jobs/" + secret, "GET").body()).doesNotContain("secret");
-    assertThat(send(other, "/api/v1/jobs/" + secret + "/result", "GET").statusCode())
-        .isEqualTo(503);
-  }
-
-  @Test
-  void fileOfAnotherPeersJobIsServedWithItsNameAndRanges() throws Exception {
-    String form =
-        "--b\r\nContent-Disposition: form-data; name=a; filename=\"a b.txt\"\r\n\r\nhello\r\n--b--";
-    HttpRequest submission =
-        to(requester, "/api/v1/queues/echo/jobs")
-            .headers("Content-Type", "multipart/form-data;boundary=b", "Prefer", "wait=20")
-            .POST(BodyPublishers.ofString(form))
-            .build();
-    String id =
-        JSON.readTree(client.send(submission, BodyHandlers.ofString()).body())
-            .path("id")
-            .asString();
-
-    HttpResponse<String> result = send(other, "/api/v1/jobs/" + id + "/result", "GET");
-    String link = JSON.readTree(result.body()).at("/files/0/url").asString();
-    var tail =
-        client.send(to(other, link).header("Range", "bytes=3-").build(), BodyHandlers.ofString());
-
-    assertThat(tail.body()).isEqualTo("lo");
-    assertThat(tail.headers().firstValue("Content-Disposition").orElse("")).contains("a%20b.txt");
-  }
-
-  @Test
-  void resultsOfAnotherPeersBatchAreStreamedToTheirEnd() throws Exception {
-    HttpResponse<String> submitted =
-        client.send(
-            to(requester, "/api/v1/batches")
-                .header("Content-Type", "application/json")
-                .POST(BodyPublishers.ofString("{\"type\":\"echo\",\"items\":[1,2,3]}"))
-                .build(),
-            BodyHandlers.ofString());
-    String batch = JSON.readTree(submitted.body()).path("id").asString();
-
-    HttpResponse<String> results =
-        send(other, "/api/v1/batches/" + batch + "/results?follow=true", "GET");
-
-    assertThat(results.body().lines().filter(line -> !line.isBlank()))
-        .containsExactlyInAnyOrder(
-            "{\"item\":1,\"result\":1}", "{\"item\":2,\"result\":2}", "{\"item\":3,\"result\":3}");
-  }
-
-  @Test
-  void eventsOfAnotherPeersJobAreStreamedAndItCanBeCancelled() throws Exception {
-    String running =
-        submit("{\"type\":\"echo\",\"payload\":{\"delay\":\"PT60S\"}}", "respond-async");
-    HttpRequest follow =
-        to(other, "/api/v1/jobs/" + running + "/events")
-            .header("Accept", "text/event-stream")
-            .build();
-
-    try (InputStream events = client.send(follow, BodyHandlers.ofInputStream()).body()) {
-      StringBuilder read = new StringBuilder();
-      readUntil(events, read, "PROGRESS_REPORTED");
-      HttpResponse<String> cancelled = send(other, "/api/v1/jobs/" + running + "/cancel", "POST");
-      assertThat(cancelled.statusCode()).as(cancelled.body()).isEqualTo(202);
-      readUntil(events, read, "CANCELLED");
-    }
-  }
-
-  @Test
   void doctorFindsNothingWrongWithTwoPeersThatReachEachOther() throws Exception {
     assertThat(get(other, "/api/v1/doctor").path("findings"))
         .isNotEmpty()
@@ -183,8 +90,8 @@ class AnyPeerAnswersIT {
   }
 
   @Test
-  @Order(Order.DEFAULT + 2) // Disconnects the requester.
-  void outcomeIsKnownEverywhereEvenIfTheRequesterIsOff() throws Exception {
+  @Order(Order.DEFAULT + 1) // Disconnects the requester.
+  void peerWithoutTheJobAnswersFromItsLedgerOrNamesTheRequester() throws Exception {
     String done = submit("{\"type\":\"echo\",\"payload\":{\"a\":1}}", "wait=20");
     String running =
         submit("{\"type\":\"echo\",\"payload\":{\"delay\":\"PT60S\"}}", "respond-async");
@@ -197,24 +104,14 @@ class AnyPeerAnswersIT {
     assertThat(job.path("outcomeOnly").asBoolean()).isTrue();
     for (String call : List.of(done + "/result", running)) {
       HttpResponse<String> answer = send(other, "/api/v1/jobs/" + call, "GET");
-      assertThat(answer.statusCode()).as(answer.body()).isEqualTo(503);
-      assertThat(answer.headers().firstValue("Retry-After")).isPresent();
-      assertThat(answer.body()).contains("/problems/requester-unreachable", "requester");
+      assertThat(answer.statusCode()).as(answer.body()).isEqualTo(404);
+      assertThat(answer.body()).contains("/problems/job-not-found", "Ask its requester, requester");
     }
   }
 
   private void awaitKnownToOther(ConfigurableApplicationContext peer) {
     String id = peer.getBean(Peer.class).peerId().toString();
     await().atMost(PATIENCE).until(() -> get(other, "/api/v1/workers").toString().contains(id));
-  }
-
-  private static void readUntil(InputStream events, StringBuilder read, String wanted)
-      throws IOException {
-    while (read.indexOf(wanted) < 0) {
-      int next = events.read();
-      assertThat(next).as("stream after %s", read).isNotNegative();
-      read.append((char) next);
-    }
   }
 
   private ConfigurableApplicationContext start(String name, String... more) {
@@ -245,14 +142,10 @@ class AnyPeerAnswersIT {
   }
 
   private String submit(String job, String prefer) throws Exception {
-    return submit(requester, job, prefer);
-  }
 
-  private String submit(ConfigurableApplicationContext peer, String job, String prefer)
-      throws Exception {
     HttpResponse<String> answer =
         client.send(
-            to(peer, "/api/v1/jobs")
+            to(requester, "/api/v1/jobs")
                 .header("Content-Type", "application/json")
                 .header("Prefer", prefer)
                 .POST(BodyPublishers.ofString(job))
