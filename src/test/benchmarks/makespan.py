@@ -123,7 +123,7 @@ class Gossip:
 
     def __init__(self, speeds, stack):
         def peer(port, settings):
-            common = {"access.open": True, "network.open": True, "network.mdns": False, "network.port-mapping": False}
+            common = {"access.open": True, "network.open": True, "network.mdns": False}
             arguments = [f"--server.port={port}", *as_arguments(common | settings)]
             return stack.enter_context(Program(JAVA, *QUICK_START, "-jar", JAR, *arguments))
 

@@ -37,7 +37,6 @@ class Cluster:
                 "access.open": True,
                 "network.open": True,
                 "network.mdns": False,
-                "network.port-mapping": False,
                 "network.listen": free_address(),
                 "network.bootstrap": ",".join(addresses),
             }

@@ -236,7 +236,6 @@ class Cluster:
             "network.bootstrap": ",".join(self.addresses.values()),
             "network.key-file": self.key_file,
             "network.mdns": False,
-            "network.port-mapping": False,
             "access.keys.client.key": API_KEY,
             "access.keys.client.right": "submit",
             "access.keys.operator.key": ADMIN_KEY,

@@ -37,12 +37,8 @@ def router(name, outer, lan, ports=""):
         name,
         f"""
         table inet filter {{
-          chain miniupnpd {{ }}
-          chain prerouting_miniupnpd {{ }}
-          chain postrouting_miniupnpd {{ }}
           chain incoming {{ type filter hook input priority 0; iifname wan drop; }}
-          chain passing {{ type filter hook forward priority 0; jump miniupnpd; iifname wan ct state new drop; }}
-          chain before {{ type nat hook prerouting priority -100; jump prerouting_miniupnpd; }}
+          chain passing {{ type filter hook forward priority 0; iifname wan ct state new drop; }}
           chain after {{ type nat hook postrouting priority 100; oifname wan masquerade {ports}; }}
         }}""",
     )

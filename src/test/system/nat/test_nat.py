@@ -4,17 +4,14 @@
                            +-- home router       keeps ports; the pc is behind it
                            +-- cafe router       picks a random port for each destination, so no hole can be punched
                            +-- office router     keeps ports
-                           +-- flat router       runs miniupnpd, if that is installed
 
 It needs root, ip, nft and curl, and is skipped without them. No packet leaves the namespaces, and they end with
 this process.
 """
 
 import secrets
-import shutil
 import statistics
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 from nat.lab import GO_PEER, Machine, router, run
 from support.namespaces import sh
@@ -58,22 +55,6 @@ def interrupt(title, laptop, pc, relays, fault):
     return relay
 
 
-def forward_port(laptop, server):
-    Path("upnp.conf").write_text(
-        "ext_ifname=wan\nlistening_ip=lan\nsecure_mode=yes\nuuid=00000000-0000-4000-8000-000000000001\n"
-        "upnp_table_name=filter\nupnp_nat_table_name=filter\nallow 1024-65535 192.168.4.0/24 1024-65535\n"
-    )
-    sh('miniupnpd -f "$PWD/upnp.conf" -P "$PWD/upnp.pid" >/dev/null 2>&1', "flat")
-    travel(laptop, "lan-flat", "192.168.4.10", server)
-    laptop.stop()
-    laptop.start(None, "--grapevine.network.port-mapping=true")
-    until("the port is mapped", lambda: laptop.call("network")["addresses"][0].startswith("/ip4/11.0.0.5/tcp/4001"))
-    sh('bash -c ": </dev/tcp/11.0.0.5/4001"', server.name)
-    laptop.stop()
-    assert "dnat" not in sh("nft list ruleset", "flat")
-    print("The router forwards a port to the laptop, until the laptop stops")
-
-
 def punch_with_go():
     router("hotel", "11.0.0.6", "192.168.6")
     relay = Machine("gorelay", "internet", "11.0.0.12").start_go(relay="limited", outer="11.0.0.12")
@@ -103,7 +84,6 @@ def journey():
     router("home", "11.0.0.2", "192.168.1")
     router("cafe", "11.0.0.3", "192.168.1", "fully-random")
     router("office", "11.0.0.4", "192.168.3")
-    router("flat", "11.0.0.5", "192.168.4")
     server, backup = Machine("server", "internet", "11.0.0.10"), Machine("backup", "internet", "11.0.0.11")
     pc, laptop = Machine("pc", "lan-home", "192.168.1.10"), Machine("laptop", "lan-home", "192.168.1.11")
     relays = {one.name: one for one in (server, backup)}
@@ -142,10 +122,6 @@ def journey():
     laptop.reaches(silent, "DIRECT", "/ip6/")
     laptop.job(pc, large_text())
     print("With IPv6 only, the laptop reaches the pc, which has IPv4 only")
-    if shutil.which("miniupnpd"):
-        forward_port(laptop, silent)
-    else:
-        print("SKIPPED port mapping: miniupnpd is not installed")
     for machine in server, backup, pc, laptop:
         machine.process.kill()
     if GO_PEER.exists():

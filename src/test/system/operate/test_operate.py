@@ -271,7 +271,7 @@ class PeerWithFiles(Peer):
     """A lone peer whose jobs compress a file."""
 
     def __init__(self, folder):
-        network = {"network.listen": free_address(), "network.mdns": False, "network.port-mapping": False}
+        network = {"network.listen": free_address(), "network.mdns": False}
         super().__init__(folder, ["serve", *as_arguments(network | {"process.commands.compress.arguments": "gzip"})])
 
     def await_ready(self):

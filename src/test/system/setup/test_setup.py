@@ -45,7 +45,7 @@ def install_and_join():
     laptop_peer.type(f"uv tool install {wheel} && grapevine serve")
     box_peer.type(f"uv tool install {wheel} && grapevine serve --join")
     laptop_peer.expect("laptop is ready as peer")
-    said = laptop.do("grapevine invite --member", "port-mapping")  # The laptop has only a private address.
+    said = laptop.do("grapevine invite --member", "outside-addresses")  # The laptop has only a private address.
     box_peer.expect("Paste the invitation")
     box_peer.type(re.search(r"grapevine-[\w-]{60,}", said)[0])
     box_peer.expect("box is ready as peer")

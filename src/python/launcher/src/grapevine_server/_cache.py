@@ -119,7 +119,7 @@ def make() -> None:
         java(
             *(f"-XX:AOTCacheOutput={cache}/grapevine.aot", "-Dspring.context.exit=onRefresh"),
             *("-jar", f"{cache}/{JAR.name}", "--server.port=0", "--grapevine.network.mdns=false"),
-            *("--grapevine.network.listen=/ip4/127.0.0.1/tcp/0", "--grapevine.network.port-mapping=false"),
+            "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
         )
         for path in [*cache.rglob("*"), cache]:
             sync(path)

@@ -72,7 +72,6 @@ public final class Machine implements AutoCloseable {
                 "--grapevine.jobs.drain-limit=1ms",
                 "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
                 "--grapevine.network.mdns=false",
-                "--grapevine.network.port-mapping=false",
                 "--grapevine.identity.key-file=" + data().resolve("peer.key"),
                 "--grapevine.access.key-file=" + data().resolve("access.key"),
                 "--grapevine.access.keys.test.key=" + KEY,

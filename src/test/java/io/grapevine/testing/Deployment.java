@@ -73,7 +73,6 @@ public final class Deployment implements AutoCloseable {
                 "--grapevine.network.secret-file=" + data.resolve("secret"),
                 "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
                 "--grapevine.network.mdns=false",
-                "--grapevine.network.port-mapping=false",
                 "--grapevine.storage.url=" + database));
     for (String setting : settings) {
       arguments.removeIf(usual -> usual.startsWith(setting.substring(0, setting.indexOf('=') + 1)));

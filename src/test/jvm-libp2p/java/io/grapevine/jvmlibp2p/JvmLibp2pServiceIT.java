@@ -76,11 +76,12 @@ class JvmLibp2pServiceIT {
     try (var library = new PackagedPeer(folder)) {
       library.start(
           ON_LIBRARY,
-          "--grapevine.network.port-mapping=true",
+          "--grapevine.network.access.allowed-networks=10.0.0.0/8",
           "--grapevine.network.bootstrap=/ip4/127.0.0.1/tcp/4001");
 
       assertThatThrownBy(library::awaitReady)
-          .hasMessageContainingAll("cannot run on jvm-libp2p", "UPnP", "Append /p2p/");
+          .hasMessageContainingAll(
+              "cannot run on jvm-libp2p", "does not filter connections", "Append /p2p/");
     }
   }
 

@@ -69,7 +69,7 @@ final class InviteCommand extends PeerCommand {
       terminal.note(
           "The invitation has only private addresses. To invite a machine over the internet, give"
               + " this peer a public one in grapevine.network.outside-addresses. At home,"
-              + " --grapevine.network.port-mapping=true asks the router for one by UPnP.");
+              + " forward a port of your router to this machine first.");
     }
     return ExitCode.OK;
   }

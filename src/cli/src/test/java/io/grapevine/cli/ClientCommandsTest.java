@@ -150,14 +150,14 @@ class ClientCommandsTest {
 
   @ParameterizedTest
   @CsvSource({"/ip4/192.168.1.2, true", "/ip4/8.8.8.8, false", "/dns4/a.example, false"})
-  void inviteMentionsPortMappingOnlyForPrivateAddresses(String host, boolean mentions)
+  void inviteAsksForAPublicAddressOnlyForPrivateAddresses(String host, boolean mentions)
       throws Exception {
     String line = invitation(host);
     answer(201, Map.of("line", line));
 
     assertThat(user.run("invite", "render")).isZero();
     assertThat(user.out().strip()).isEqualTo(line);
-    assertThat(user.err().contains("port-mapping=true")).isEqualTo(mentions);
+    assertThat(user.err().contains("only private addresses")).isEqualTo(mentions);
   }
 
   @ParameterizedTest

@@ -54,8 +54,7 @@ class BulkTest {
                 "--grapevine.storage.url=jdbc:sqlite:" + data.resolve("store.db"),
                 "--grapevine.jobs.max-client-waiting=1000",
                 "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
-                "--grapevine.network.mdns=false",
-                "--grapevine.network.port-mapping=false"));
+                "--grapevine.network.mdns=false"));
     for (String client : List.of("ada", "bob", "wrong", "full", "greedy")) {
       arguments.add("--grapevine.access.keys.%s.key=%s".formatted(client, key(client)));
       arguments.add("--grapevine.access.keys.%s.right=submit".formatted(client));

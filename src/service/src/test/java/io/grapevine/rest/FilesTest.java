@@ -108,8 +108,7 @@ class FilesTest {
             "--grapevine.jobs.max-client-waiting-size=4MB",
             "--grapevine.storage.url=jdbc:sqlite:" + data.resolve("store.db"),
             "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
-            "--grapevine.network.mdns=false",
-            "--grapevine.network.port-mapping=false");
+            "--grapevine.network.mdns=false");
   }
 
   /** Returns the payload as a list of children. */

@@ -91,8 +91,7 @@ class JobQueueTest {
             "--grapevine.callbacks.allowed-networks=127.0.0.1/32",
             "--grapevine.storage.url=memory",
             "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
-            "--grapevine.network.mdns=false",
-            "--grapevine.network.port-mapping=false");
+            "--grapevine.network.mdns=false");
   }
 
   @AfterAll

@@ -110,7 +110,6 @@ class ServiceAloneTest {
         "--grapevine.identity.key-file=" + data.resolve("peer.key"),
         "--grapevine.storage.url=" + store,
         "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
-        "--grapevine.network.mdns=false",
-        "--grapevine.network.port-mapping=false");
+        "--grapevine.network.mdns=false");
   }
 }

@@ -259,4 +259,10 @@ public class SettingsCheckTest {
     assertThat(mistakes(environment))
         .isEqualTo("There is no setting worker.processors. See docs/reference/settings.md.");
   }
+
+  @Test
+  void portMappingIsRefusedWithAdviceUnlessItIsOff() {
+    assertThat(mistakes("grapevine.network.port-mapping=true")).contains("removed", "your router");
+    assertThat(mistakes("grapevine.network.port-mapping=false")).isEmpty();
+  }
 }

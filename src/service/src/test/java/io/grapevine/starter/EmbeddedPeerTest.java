@@ -285,8 +285,7 @@ class EmbeddedPeerTest {
             "--grapevine.identity.key-file=" + data.resolve("service/peer.key"),
             "--grapevine.storage.url=memory",
             "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
-            "--grapevine.network.mdns=false",
-            "--grapevine.network.port-mapping=false")) {
+            "--grapevine.network.mdns=false")) {
       JobClient jobs =
           client(
               "grapevine.network.invitation="
@@ -327,8 +326,7 @@ class EmbeddedPeerTest {
             "--grapevine.access.key-file=" + data.resolve("service/access.key"),
             "--grapevine.identity.key-file=" + data.resolve("service/peer.key"),
             "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
-            "--grapevine.network.mdns=false",
-            "--grapevine.network.port-mapping=false")) {
+            "--grapevine.network.mdns=false")) {
       String port = service.getEnvironment().getProperty("local.server.port");
       String api = "http://127.0.0.1:" + port + "/api/v1/jobs";
 
@@ -382,8 +380,7 @@ class EmbeddedPeerTest {
             "grapevine.storage.url=memory",
             "grapevine.jobs.drain-limit=100ms",
             "grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
-            "grapevine.network.mdns=false",
-            "grapevine.network.port-mapping=false")
+            "grapevine.network.mdns=false")
         .and(settings)
         .applyTo(context);
     context.setAllowBeanDefinitionOverriding(false);

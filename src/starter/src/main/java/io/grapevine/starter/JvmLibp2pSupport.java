@@ -72,17 +72,13 @@ final class JvmLibp2pSupport {
           "The adapter does not filter connections. Remove grapevine.network.access, and use a"
               + " firewall.");
     }
-    // These two are on by default, where they mean "if possible".
+    // This is on by default, where it means "if possible".
     if (given.getProperty("grapevine.network.mdns", Boolean.class, false)) {
       reasons.add(
           "The adapter does not find peers by multicast DNS. Remove grapevine.network.mdns, and"
               + " list the peers in grapevine.network.bootstrap.");
     }
-    if (given.getProperty("grapevine.network.port-mapping", Boolean.class, false)) {
-      reasons.add(
-          "jvm-libp2p has no UPnP. Remove grapevine.network.port-mapping, forward the port by"
-              + " hand, and set grapevine.network.announce.");
-    }
+
     reasons.addAll(addressRefusals(network));
     return reasons;
   }

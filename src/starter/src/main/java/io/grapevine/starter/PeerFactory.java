@@ -310,9 +310,6 @@ final class PeerFactory {
       discovery.useAddressBook(membership::addresses);
     }
     discovery.start(observers.network()::peerDialled);
-    if (network.portMapping() && membership.isPrivate() && location.announce().isEmpty()) {
-      discovery.mapPort();
-    }
   }
 
   /** Starts the libp2p stack. Further workers in the same process always use Grapevine's own. */

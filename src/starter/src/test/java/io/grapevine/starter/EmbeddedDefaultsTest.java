@@ -34,7 +34,6 @@ class EmbeddedDefaultsTest {
           .hasSize(1)
           .isNotEqualTo(second.getBean(Membership.class).keys());
       assertThat(network.mdns()).isFalse();
-      assertThat(network.portMapping()).isFalse();
       assertThat(peer.addresses()).singleElement().asString().startsWith("/ip4/127.0.0.1/");
       assertThat(second.getBean(Peer.class).peerId()).isNotEqualTo(peer.peerId());
       assertThat(data.resolve("2/grapevine.db")).exists();

@@ -36,7 +36,7 @@ class JvmLibp2pSupportTest {
       strings = {
         "open=true",
         "listen=/ip4/127.0.0.1/tcp/0",
-        "open=true mdns=false port-mapping=false announce=/dns4/a.example/tcp/4001",
+        "open=true mdns=false announce=/dns4/a.example/tcp/4001",
         "open=true bootstrap=/ip4/10.0.0.5/tcp/4001/p2p/ID,/dns4/a.example/tcp/4001/p2p/ID"
       })
   void networkWithoutAKeyAndWithFixedAddressesIsAccepted(String settings) {
@@ -50,7 +50,6 @@ class JvmLibp2pSupportTest {
     "open=true access.denied-peers=ID, does not filter connections",
     "open=true access.allowed-networks=10.0.0.0/8, does not filter connections",
     "open=true mdns=true, multicast DNS",
-    "open=true port-mapping=true, UPnP",
     "open=true listen=/dns4/a.example/tcp/4001, listens only at",
     "open=true bootstrap=/ip4/10.0.0.5/tcp/4001, Append /p2p/",
     "open=true bootstrap=/dnsaddr/a.example/p2p/ID, dials only /ip4",

@@ -40,7 +40,6 @@ class MembershipLoaderTest {
             List.of(),
             List.of(),
             false,
-            false,
             null,
             null,
             false,

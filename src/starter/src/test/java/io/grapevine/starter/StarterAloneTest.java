@@ -53,8 +53,7 @@ class StarterAloneTest {
             "--grapevine.identity.key-file=" + data.resolve("peer.key"),
             "--grapevine.storage.url=memory",
             "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
-            "--grapevine.network.mdns=false",
-            "--grapevine.network.port-mapping=false")) {
+            "--grapevine.network.mdns=false")) {
       JobClient jobs = application.getBean(JobClient.class);
 
       assertThat(jobs.await(jobs.submit("echo", 7), Duration.ofMinutes(1)).as(Integer.class))

@@ -82,7 +82,6 @@ public final class Discovery implements AutoCloseable {
   /** JmDNS is optional, and a method reference would load it even if this is empty. */
   private final Optional<Mdns> mdns;
 
-  private final PortMapping ports;
   private final CountDownLatch closed = new CountDownLatch(1);
   private final Set<Thread> dials = ConcurrentHashMap.newKeySet();
 
@@ -112,7 +111,6 @@ public final class Discovery implements AutoCloseable {
     this.host = host;
     this.subscribers = subscribers;
     this.config = config;
-    this.ports = new PortMapping(host);
     this.table = new DialTable(host.peerId(), config.maxPeers(), random);
     this.mdns =
         config.mdns()
@@ -185,11 +183,6 @@ public final class Discovery implements AutoCloseable {
     changes.release();
   }
 
-  /** Asks the router from now on to forward a port to the host, by UPnP. To be called once. */
-  public void mapPort() {
-    ports.start();
-  }
-
   /** Keeps connections with some subscribers of a topic from now on. */
   public void want(String topic) {
     topics.add(topic);
@@ -222,10 +215,8 @@ public final class Discovery implements AutoCloseable {
                     mdns.get().close();
                   }
                 });
-    Thread unmapping = Thread.ofVirtual().name("discovery-unmap").start(ports::close);
     try {
       goodbye.join(CLOSE_WAIT);
-      unmapping.join(CLOSE_WAIT);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -244,7 +235,6 @@ public final class Discovery implements AutoCloseable {
   /** This machine is in another network, where each candidate deserves a dial at once. */
   private synchronized void resume() {
     table.resume();
-    ports.addressesChanged();
     changes.release();
     linksChanged.release();
   }

@@ -194,11 +194,6 @@ public final class Host implements Swarm {
     identify.changed();
   }
 
-  /** Announces the outer addresses that a router forwards to this host, before the bound ones. */
-  public void announceMapped(List<Multiaddr> addresses) {
-    own.mapped(addresses);
-  }
-
   @Override
   public Map<PeerId, Reachability> reachability() {
     return Reachability.of(host, own.published());

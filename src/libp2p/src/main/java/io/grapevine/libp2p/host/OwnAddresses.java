@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The addresses that this host announces, and the signed record of them: the configured ones, else
- * those at which it listens, behind the one that a router forwards. The record also names relays.
+ * those at which it listens. The record also names relays.
  */
 final class OwnAddresses {
   private static final Logger LOG = LoggerFactory.getLogger(OwnAddresses.class);
@@ -32,7 +32,6 @@ final class OwnAddresses {
   private long readAt;
   private List<Multiaddr> listening = List.of();
   private List<Multiaddr> configured = List.of();
-  private List<Multiaddr> mapped = List.of();
   private List<Multiaddr> relayed = List.of();
   private volatile Published published;
 
@@ -84,11 +83,6 @@ final class OwnAddresses {
     publish();
   }
 
-  /** Sets the outer addresses that a router forwards; the next tick announces them. */
-  synchronized void mapped(List<Multiaddr> addresses) {
-    mapped = addresses;
-  }
-
   /** Sets the circuit addresses; the next tick announces them. */
   synchronized void relayed(List<Multiaddr> addresses) {
     relayed = addresses;
@@ -115,8 +109,7 @@ final class OwnAddresses {
   }
 
   private boolean publish() {
-    List<Multiaddr> all = new ArrayList<>(configured.isEmpty() ? mapped : List.of());
-    all.addAll(configured.isEmpty() ? listening : configured);
+    List<Multiaddr> all = configured.isEmpty() ? listening : configured;
     List<Multiaddr> kept = List.copyOf(all.subList(0, Math.min(all.size(), MAX_ADDRESSES)));
     List<Multiaddr> withRelayed = new ArrayList<>(kept);
     withRelayed.addAll(relayed);

@@ -24,8 +24,6 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param bootstrap addresses of peers to join, such as /ip4/10.0.0.5/tcp/4001; a /dns4 or /dns6
  *     name may stand for many peers, and /dnsaddr for those in its TXT records
  * @param mdns whether to find peers on the local network by multicast DNS
- * @param portMapping whether to ask the router by UPnP to forward a port to this peer; never in a
- *     network without a key, or with announce
  * @param secretFile file with at least 32 random characters that all peers of a cluster share, and
  *     that let them invite other machines; created if it does not exist
  * @param keyFile libp2p's swarm.key, for a network without invitations that other implementations
@@ -43,7 +41,6 @@ public record NetworkProperties(
     @DefaultValue List<Multiaddr> outsideAddresses,
     @DefaultValue List<Multiaddr> bootstrap,
     @DefaultValue("true") boolean mdns,
-    @DefaultValue("false") boolean portMapping,
     @Nullable Path secretFile,
     @Nullable Path keyFile,
     @DefaultValue("false") boolean open,
