@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.testing.DocumentedCode;
 import io.grapevine.testing.PackagedJar;
 import io.grapevine.testing.Programs;
 import java.io.IOException;
@@ -39,9 +38,8 @@ class PackagedJarIT {
 
   /** A job needs the store, the handshake between peers, and signatures. */
   @Test
-  void peersFromTheJarRunAWorkTypeFromAnotherJar() throws Exception {
-    Path shout = DocumentedCode.workTypeJar(Files.createDirectory(directory.resolve("shout")));
-    Process peers = start("-Dspring.profiles.active=local", "-Dgrapevine.work-type-jars=" + shout);
+  void peersFromTheJarRunAJob() throws Exception {
+    Process peers = start("-Dspring.profiles.active=local");
     await().atMost(PATIENCE).until(() -> !peers.isAlive() || SERVICE.matcher(log()).find());
     Matcher service = SERVICE.matcher(log());
     assertThat(service.find()).as(log()).isTrue();
@@ -51,11 +49,11 @@ class PackagedJarIT {
             .header("Content-Type", "application/json")
             .header("Prefer", "wait=50")
             .timeout(PATIENCE)
-            .POST(BodyPublishers.ofString("{\"type\":\"shout\",\"payload\":\"hello\"}"))
+            .POST(BodyPublishers.ofString("{\"type\":\"echo\",\"payload\":\"hello\"}"))
             .build();
     try (HttpClient client = HttpClient.newHttpClient()) {
       assertThat(client.send(job, BodyHandlers.ofString()).body())
-          .contains("\"status\":\"SUCCEEDED\"", "\"json\":\"HELLO\"");
+          .contains("\"status\":\"SUCCEEDED\"", "\"json\":\"hello\"");
     }
   }
 

@@ -18,6 +18,7 @@ import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.LocalNetwork;
 import io.grapevine.starter.Peer;
 import io.grapevine.testing.DocumentedCode;
+import io.grapevine.work.WorkHandler;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -43,6 +44,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.web.server.LocalServerPort;
+import org.springframework.context.annotation.Bean;
 import org.springframework.test.annotation.DirtiesContext;
 import org.springframework.test.context.ActiveProfiles;
 import org.springframework.test.context.DynamicPropertyRegistry;
@@ -52,7 +54,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** The whole path as a client sees it: four peers over TCP, and HTTP in front of one of them. */
 @SpringBootTest(
-    classes = GrapevineService.class,
+    classes = {GrapevineService.class, NetworkIT.DocumentedHandler.class},
     webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT)
 @ActiveProfiles("local")
 @DirtiesContext
@@ -72,7 +74,6 @@ class NetworkIT {
   static void endpoints(DynamicPropertyRegistry registry) {
     registry.add("grapevine.http.endpoints.http", () -> webAddress() + "/double");
     registry.add("grapevine.jobs.keep-all-outcomes", () -> true);
-    registry.add("grapevine.work-type-jars", NetworkIT::workTypeJar);
     registry.add("grapevine.identity.key-file", () -> "target/network-it/peer.key");
     registry.add("grapevine.storage.url", () -> "jdbc:sqlite:target/network-it/grapevine.db");
   }
@@ -114,16 +115,20 @@ class NetworkIT {
         .isNotEqualTo("grapevine_store_writes_total 0.0");
   }
 
-  private static Path workTypeJar() {
-    try {
-      return DocumentedCode.workTypeJar(Files.createTempDirectory(Path.of("target"), "jar"));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+  static class DocumentedHandler {
+    @Bean
+    WorkHandler shout() throws IOException, ReflectiveOperationException {
+      String source = DocumentedCode.firstBlock(Path.of("docs/guides/java-work-types.md"));
+      Path folder = Files.createTempDirectory(Path.of("target"), "shout");
+      return DocumentedCode.compile("Shout", source, folder)
+          .asSubclass(WorkHandler.class)
+          .getConstructor()
+          .newInstance();
     }
   }
 
   @Test
-  void workTypeOfAJarRunsJobs() {
+  void documentedHandlerRunsJobs() {
     JsonNode job = submit("{\"type\":\"shout\",\"payload\":\"hello\"}");
 
     assertThat(job.at("/result/json").asString()).isEqualTo("HELLO");

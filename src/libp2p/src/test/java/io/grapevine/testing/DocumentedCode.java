@@ -57,35 +57,6 @@ public final class DocumentedCode {
     return loader.loadClass(className);
   }
 
-  /**
-   * Makes a jar of the work type in {@code docs/guides/java-work-types.md}, as the page says.
-   *
-   * @param directory an empty one, which the jar stays in
-   */
-  public static Path workTypeJar(Path directory) throws IOException {
-    Path classes = Files.createDirectories(directory.resolve("out"));
-    Path services = Files.createDirectories(classes.resolve("META-INF/services"));
-    Files.writeString(services.resolve("io.grapevine.work.WorkHandler"), "Shout\n");
-    compile("Shout", firstBlock(Path.of("docs/guides/java-work-types.md")), classes, classPath());
-    Path jar = directory.resolve("shout.jar");
-    int exit =
-        java.util.spi.ToolProvider.findFirst("jar")
-            .orElseThrow()
-            .run(
-                System.out,
-                System.err,
-                "--create",
-                "--file",
-                jar.toString(),
-                "-C",
-                classes.toString(),
-                ".");
-    if (exit != 0) {
-      throw new AssertionError("jar ended with " + exit);
-    }
-    return jar;
-  }
-
   private static void compile(String className, String source, Path directory, String classPath)
       throws IOException {
     Path file = directory.resolve(className.replace('.', '/') + ".java");

@@ -265,4 +265,12 @@ public class SettingsCheckTest {
     assertThat(mistakes("grapevine.network.port-mapping=true")).contains("removed", "your router");
     assertThat(mistakes("grapevine.network.port-mapping=false")).isEmpty();
   }
+
+  @Test
+  void workTypeJarsAreRefusedWithAdviceInEveryForm() {
+    assertThat(mistakes("grapevine.work-type-jars=jars")).contains("removed", "starter");
+    assertThat(mistakes("grapevine.work-type-jars[0]=a.jar")).contains("starter");
+    assertThat(mistakesOfVariable("GRAPEVINE_WORK_TYPE_JARS")).contains("starter");
+    assertThat(mistakesOfVariable("GRAPEVINE_WORKTYPEJARS_0")).contains("starter");
+  }
 }

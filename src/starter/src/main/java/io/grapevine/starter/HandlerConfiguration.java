@@ -19,8 +19,8 @@ import org.springframework.context.annotation.Configuration;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The work types of this peer: the beans and their annotated methods, those of each {@link
- * HandlerSource}, and those of the configured jar files.
+ * The work types of this peer: the beans and their annotated methods, and those of each {@link
+ * HandlerSource}.
  */
 @Configuration(proxyBeanMethods = false)
 class HandlerConfiguration {
@@ -53,11 +53,9 @@ class HandlerConfiguration {
   HandlerCatalog grapevineHandlerCatalog(
       List<WorkHandler> handlers,
       ConfigurableListableBeanFactory beans,
-      PeerProperties peer,
       List<HandlerSource> further) {
     List<WorkHandler> all = new ArrayList<>(handlers);
     all.addAll(MethodHandler.findAll(beans));
-    all.addAll(WorkTypeJars.load(peer.workTypeJars()));
     try {
       further.forEach(source -> all.addAll(source.handlers()));
       return new HandlerCatalog(all);

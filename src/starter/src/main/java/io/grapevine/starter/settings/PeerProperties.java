@@ -1,8 +1,6 @@
 package io.grapevine.starter.settings;
 
 import io.grapevine.job.WorkType;
-import java.nio.file.Path;
-import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -15,7 +13,6 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     characters; by default the host name
  * @param roles what this peer does: requester (accepts jobs over HTTP), worker, or both. Each
  *     instance of an application is a requester, and requester alone switches its handlers off
- * @param workTypeJars jar files, or folders of jar files, with work types in Java
  * @param meteredTypes work types that always have their own series in the meters, even while no
  *     worker offers them
  * @param enabled false switches the starter off, so that an application has none of its beans
@@ -35,7 +32,6 @@ public record PeerProperties(
                     + " space")
         @Nullable String name,
     @DefaultValue({"requester", "worker"}) Set<Role> roles,
-    @DefaultValue List<Path> workTypeJars,
     @DefaultValue Set<WorkType> meteredTypes,
     @DefaultValue("true") boolean enabled,
     @DefaultValue("false") boolean test,

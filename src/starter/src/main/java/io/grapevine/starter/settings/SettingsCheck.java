@@ -58,21 +58,30 @@ public final class SettingsCheck implements BindHandler {
   private static final Set<String> OF_COMMANDS =
       Set.of("grapevine.invitation", "grapevine.url", "grapevine.python", "grapevine.key");
 
-  private static final List<Removed> REMOVED = List.of(
-new Removed("grapevine.network.port-mapping", "false", "Forward the port on your router, and set grapevine.network.announce."));
+  private static final List<Removed> REMOVED =
+      List.of(
+          new Removed(
+              "grapevine.network.port-mapping",
+              "false",
+              "Forward the port on your router, and set grapevine.network.announce."),
+          new Removed(
+              "grapevine.work-type-jars",
+              "",
+              "Declare each WorkHandler as a bean of an application with the starter. See"
+                  + " docs/guides/java-work-types.md."));
 
-/**
- * A setting of a feature that no longer exists. It is refused even in an environment variable.
- *
- * @param off the value that switched the feature off, which is still accepted
- */
-private record Removed(String name, String off, String advice) {
-boolean matches(ConfigurationPropertyName given) {
-return letters(given).startsWith(letters(ConfigurationPropertyName.of(name)));
-}
-}
+  /**
+   * A setting of a feature that no longer exists. It is refused even in an environment variable.
+   *
+   * @param off the value that switched the feature off, which is still accepted
+   */
+  private record Removed(String name, String off, String advice) {
+    boolean matches(ConfigurationPropertyName given) {
+      return letters(given).startsWith(letters(ConfigurationPropertyName.of(name)));
+    }
+  }
 
-/** The names that the binder has asked for. */
+  /** The names that the binder has asked for. */
   private final Set<ConfigurationPropertyName> known = new LinkedHashSet<>();
 
   private final Set<String> mistakes = new LinkedHashSet<>();
@@ -239,12 +248,12 @@ return letters(given).startsWith(letters(ConfigurationPropertyName.of(name)));
         continue;
       }
       Removed removed = REMOVED.stream().filter(it -> it.matches(name)).findFirst().orElse(null);
-if (removed != null) {
-ConfigurationProperty given = source.getConfigurationProperty(name);
-if (given == null || !removed.off().equalsIgnoreCase(given.getValue().toString())) {
-mistakes.add("%s has been removed. %s".formatted(removed.name(), removed.advice()));
-}
-} else if (new UnboundElementsSourceFilter().apply(source)) {
+      if (removed != null) {
+        ConfigurationProperty given = source.getConfigurationProperty(name);
+        if (given == null || !removed.off().equalsIgnoreCase(given.getValue().toString())) {
+          mistakes.add("%s has been removed. %s".formatted(removed.name(), removed.advice()));
+        }
+      } else if (new UnboundElementsSourceFilter().apply(source)) {
         mistakes.add("There is no setting %s. %s".formatted(name, advice(name)));
       } else if (!OF_COMMANDS.contains(name.toString())
           && known.stream().noneMatch(one -> letters(one).equals(letters(name)))) {
