@@ -458,7 +458,7 @@ paths:
       summary: Follow all jobs
       description: >-
         Each time a job in this peer's store changes, an event named job has it as the list shows it; fast changes are
-        sent as one. Batches and children are left out. The id of an event resumes the stream at the same peer.
+        sent as one. Children are left out. The id of an event resumes the stream at the same peer.
 
 
         An event named reload means that the stream lacks some changes: read the list. It is the first event of a new
@@ -670,7 +670,7 @@ paths:
       tags: [jobs]
       summary: Cancel the unfinished jobs that match a filter
       description: >-
-        Cancels the newest jobs that match, but no batches. Filters never match children, unless they name a worker. So a
+        Cancels the newest jobs that match. Filters never match children, unless they name a worker. So a
         type that only children have matches nothing; cancel their parent instead.
         At least one filter must be given. If the answer has a nextCursor, call again
         with it for older ones. A body is refused.
@@ -1191,31 +1191,6 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
 
   /api/v1/batches:
-    get:
-      operationId: listBatches
-      tags: [batches]
-      summary: List the batches in this peer's store
-      description: The newest first.
-      security: [{key: [read]}]
-      parameters:
-        - name: type
-          in: query
-          description: Only batches of this work type, such as echo.
-          schema: {$ref: "#/components/schemas/WorkTypeName"}
-        - $ref: "#/components/parameters/PageLimit"
-        - $ref: "#/components/parameters/PageCursor"
-      responses:
-        "200":
-          description: OK
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/BatchPage"}
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthenticated"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "406": {$ref: "#/components/responses/NotAcceptable"}
-        "500": {$ref: "#/components/responses/InternalError"}
-        "503": {$ref: "#/components/responses/Unavailable"}
     post:
       operationId: submitBatch
       tags: [batches]
@@ -1223,7 +1198,8 @@ paths:
       description: >-
         The body has one item per line, each a JSON value of at most 1 MiB that fits the schema of the work type; or it
         is one JSON document with the members type, common and items. If an item is wrong, nothing is submitted. Each item
-        becomes a child of the batch. As application/vnd.grapevine.children, the items may be files of any size: each is a line
+        becomes a child of the batch, which is itself a job: read, list, cancel, retry and delete it under /api/v1/jobs.
+        As application/vnd.grapevine.children, the items may be files of any size: each is a line
         such as {"mediaType":"image/png","size":512} that is followed by so many bytes, or a line {"payload":…}.
         Items with named or shared files are sent as multipart/form-data. Its first part, $, is such a list with that media
         type, and the further parts 0, 1, … are the files, as for submitRawJob. A line names them by their places, as in
@@ -1286,7 +1262,7 @@ paths:
               schema: {type: string}
           content:
             application/json:
-              schema: {$ref: "#/components/schemas/Batch"}
+              schema: {$ref: "#/components/schemas/Job"}
         "202":
           description: It is accepted and stored.
           headers:
@@ -1295,8 +1271,8 @@ paths:
               schema: {type: string}
           content:
             application/json:
-              schema: {$ref: "#/components/schemas/Batch"}
-              examples: {accepted: {$ref: "#/components/examples/AcceptedBatch"}}
+              schema: {$ref: "#/components/schemas/Job"}
+              examples: {accepted: {$ref: "#/components/examples/AcceptedJob"}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -1306,58 +1282,6 @@ paths:
         "415": {$ref: "#/components/responses/UnsupportedMediaType"}
         "422": {$ref: "#/components/responses/UnknownFile"}
         "429": {$ref: "#/components/responses/QuotaExceeded"}
-        "500": {$ref: "#/components/responses/InternalError"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-
-  /api/v1/batches/{id}:
-    get:
-      operationId: getBatch
-      tags: [batches]
-      summary: Show a batch
-      security: [{key: [read]}]
-      parameters:
-        - $ref: "#/components/parameters/Id"
-        - $ref: "#/components/parameters/PreferWait"
-      responses:
-        "200":
-          description: OK
-          headers:
-            Preference-Applied:
-              description: "With Prefer: wait, the longest wait; absent if the peer has not granted one."
-              schema: {type: string}
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Batch"}
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthenticated"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "404": {$ref: "#/components/responses/BatchNotFound"}
-        "406": {$ref: "#/components/responses/NotAcceptable"}
-        "500": {$ref: "#/components/responses/InternalError"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-
-  /api/v1/batches/{id}/cancel:
-    post:
-      operationId: cancelBatch
-      tags: [batches]
-      summary: Cancel a batch
-      description: Items that have a result keep it.
-      security: [{key: [submit]}]
-      parameters:
-        - $ref: "#/components/parameters/Id"
-      responses:
-        "202":
-          description: Accepted
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Batch"}
-              examples: {cancelled: {$ref: "#/components/examples/CancelledBatch"}}
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthenticated"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "404": {$ref: "#/components/responses/BatchNotFound"}
-        "406": {$ref: "#/components/responses/NotAcceptable"}
-        "409": {$ref: "#/components/responses/JobFinished"}
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
@@ -2486,21 +2410,6 @@ components:
         queuedFor: null, waitsFor: null, retrying: false, error: "cancelled by the client", nextAttemptAt: null,
         retryOf: null, retriedBy: null, parent: null, part: null, children: null, progress: null, attempts: [], bids: [],
         refusals: [], callbackStatus: null, outcomeOnly: false}
-    AcceptedBatch:
-      summary: A batch that waits for workers
-      value:
-        {id: "01a2cf58-5036-7730-a40b-1e5d014842b9", type: echo, status: QUEUED, labels: {},
-        submittedAt: "2027-01-01T03:43:21.142Z", requester: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k",
-        requesterName: server, submitter: "127.0.0.1", items: 2, queued: 2, running: 0, succeeded: 0, failed: 0,
-        waitsFor: "It waits for a free slot.", refusals: []}
-    CancelledBatch:
-      summary: A cancelled batch
-      value:
-        {id: "01a2cf58-53db-7097-a40b-1e71f2a5778c", type: report, status: CANCELLED, labels: {},
-        submittedAt: "2027-01-01T03:43:22.075Z", finishedAt: "2027-01-01T03:43:22.557Z",
-        requester: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k", requesterName: server, submitter: "127.0.0.1",
-        items: 2, queued: 0, running: 0, succeeded: 0, failed: 2, refusals: [], failure: {code: CANCELLED,
-        detail: "cancelled by the client", retryable: false}}
 
   schemas:
     Activity:
@@ -2597,92 +2506,6 @@ components:
           type: [string, "null"]
           description: The version of the code that ran it. Null before its end, and if the worker has named none.
       required: [award, awardedAt, codeVersion, contact, silentSince, detail, end, endedAt, number, progress, stackTrace, startedAt, worker, workerName]
-
-    Batch:
-      type: object
-      description: "The state of a batch: many items of one work type in one request."
-      properties:
-        id: {type: string, format: uuid}
-        type: {type: string, example: echo}
-        duplicate: {type: boolean, description: "True in the answer to a submission that has created nothing, because its Idempotency-Key was known. Otherwise absent."}
-        status:
-          type: string
-          description: >-
-            RUNNING once its items are being made into jobs. SUCCEEDED if every item has succeeded, FAILED if some have not.
-          x-extensible-enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
-        labels: {type: object, additionalProperties: {type: string}}
-        submittedAt: {type: string, format: date-time}
-        finishedAt:
-          type: string
-          format: date-time
-          description: Absent until the batch is over.
-        requester:
-          type: string
-          description: Id of the peer that accepted the batch.
-        requesterName:
-          type: string
-          description: Name of the requester; null if unknown.
-        submitter:
-          type: string
-          description: Name of the client that submitted the batch.
-        items:
-          type: integer
-          format: int32
-          description: Number of items.
-        queued:
-          type: integer
-          format: int32
-          description: Items that wait.
-        running:
-          type: integer
-          format: int32
-          description: Items that are at a worker, or will be soon.
-        succeeded:
-          type: integer
-          format: int32
-          description: Items with a result.
-        failed:
-          type: integer
-          format: int32
-          description: Items that failed and are not retried.
-        waitsFor:
-          type: string
-          description: Why items wait, as a sentence for people.
-        refusals:
-          type: array
-          description: "Why workers do not take the items that wait: their latest answers."
-          items: {$ref: "#/components/schemas/Refusal"}
-        failure:
-          $ref: "#/components/schemas/Failure"
-          description: Why not every item has a result.
-        callback:
-          type: string
-          description: URL that gets a webhook when the batch has ended.
-        callbackStatus:
-          $ref: "#/components/schemas/CallbackStatus"
-      required:
-        [failed, id, items, labels, queued, refusals, requester, running, status, submittedAt,
-        succeeded, type]
-      example:
-        {id: "01a2cf58-5036-7730-a40b-1e5d014842b9", type: echo, status: SUCCEEDED, labels: {},
-        submittedAt: "2027-01-01T03:43:21.142Z", finishedAt: "2027-01-01T03:43:21.699Z",
-        requester: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k", requesterName: server, submitter: "127.0.0.1",
-        items: 2, queued: 0, running: 0, succeeded: 2, failed: 0, refusals: []}
-
-    BatchPage:
-      type: object
-      description: Batches, the newest first.
-      properties:
-        items: {type: array, items: {$ref: "#/components/schemas/Batch"}}
-        nextCursor:
-          type: [string, "null"]
-          description: The cursor for the next page; null on the last one.
-      required: [items, nextCursor]
-      example:
-        {items: [{id: "01a2cf58-5036-7730-a40b-1e5d014842b9", type: echo, status: SUCCEEDED, labels: {},
-        submittedAt: "2027-01-01T03:43:21.142Z", finishedAt: "2027-01-01T03:43:21.699Z",
-        requester: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k", requesterName: server, submitter: "127.0.0.1",
-        items: 2, queued: 0, running: 0, succeeded: 2, failed: 0, refusals: []}], nextCursor: null}
 
     BatchSubmission:
       type: object
@@ -3123,7 +2946,7 @@ components:
           anyOf: [{$ref: "#/components/schemas/Part"}, {type: "null"}]
           description: Null unless the job is a child.
         children:
-          description: Null unless the job has children. The filter parent of listJobs lists them.
+          description: Null unless the job has children, which a batch has once it has started. The filter parent of listJobs lists them.
           anyOf:
             - {$ref: "#/components/schemas/Children"}
             - type: "null"

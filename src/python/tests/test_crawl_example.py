@@ -74,7 +74,7 @@ def test_example_fetches_each_page_once_with_one_batch_for_each_level(
     assert sorted(pages) == [(url + path, 404 if path == "/missing" else 200) for path in paths]
     assert sorted(path for path in requested if path != "/robots.txt") == paths
     assert [line.split()[0] for line in done.stderr.splitlines()] == [f"{url}/forbidden"]
-    assert [batch["items"] for batch in api(scraper, "GET", "batches").json()["items"]] == [1, 5, 1]
+    assert [it["children"]["total"] for it in api(scraper, "GET", "jobs").json()["items"]] == [1, 5, 1]
 
 
 def test_guide_shows_the_example_as_it_is() -> None:

@@ -12,7 +12,6 @@ import org.openapitools.client.api.BatchesApi;
 import org.openapitools.client.api.FilesApi;
 import org.openapitools.client.api.JobsApi;
 import org.openapitools.client.api.QueuesApi;
-import org.openapitools.client.model.Batch;
 import org.openapitools.client.model.BatchSubmission;
 import org.openapitools.client.model.Job;
 import org.openapitools.client.model.JobFile;
@@ -60,13 +59,13 @@ class Submit {
 
   static void runBatch(BatchesApi batches) {
     BatchSubmission items = new BatchSubmission().type("echo").items(List.of(1, "5 \u20ac"));
-    Batch batch =
+    Job batch =
         batches.submitBatch(
             new BatchesApi.SubmitBatchRequest().batchSubmission(items).prefer("wait=30"));
     String lines = batches.getBatchResults(batch.getId(), null, null, null);
     expect(2L, lines.lines().count());
     expect(true, lines.contains("5 \u20ac"));
-    System.out.println(batch.getStatus() + " " + batch.getSucceeded());
+    System.out.println(batch.getStatus() + " " + batch.getChildren().getSucceeded());
   }
 
   static void changeQueue(QueuesApi queues) {

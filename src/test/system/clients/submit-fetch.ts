@@ -24,7 +24,7 @@ async function main() {
     throw new Error(again.error.detail);
   }
   console.log(job.data?.status, JSON.stringify(job.data?.result?.json));
-  console.log(batch.data?.status, batch.data?.succeeded);
+  console.log(batch.data?.status, batch.data?.children?.succeeded);
 }
 
 main();

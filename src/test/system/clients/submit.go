@@ -34,5 +34,5 @@ func main() {
 		log.Fatalf("no finished batch: %v", err)
 	}
 	fmt.Println(job.JSON200.Status, job.JSON200.Result.Json)
-	fmt.Println(batch.JSON200.Status, batch.JSON200.Succeeded)
+	fmt.Println(batch.JSON200.Status, batch.JSON200.Id)
 }

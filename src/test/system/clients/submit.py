@@ -13,4 +13,4 @@ batch = BatchesApi(client).submit_batch(BatchSubmission(type="echo", items=[1, 2
 of_later_release = job.to_dict() | {"status": "FROZEN", "colour": "red"}
 assert Job.from_dict(of_later_release).status == "FROZEN"
 print(job.status, job.result.var_json)
-print(batch.status, batch.succeeded)
+print(batch.status, batch.children.succeeded)

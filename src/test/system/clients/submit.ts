@@ -15,7 +15,7 @@ async function main() {
     prefer: "wait=30",
   });
   console.log(job.status, JSON.stringify(job.result?.json));
-  console.log(batch.status, batch.succeeded);
+  console.log(batch.status, batch.children?.succeeded);
 }
 
 main();

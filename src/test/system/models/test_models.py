@@ -82,8 +82,8 @@ class Network:
         """Returns the job or batch once it has ended."""
         status, answer = call(self.port, "POST", path, {"type": "inference", **body})
         assert status == 202, answer
-        until("the work has ended", lambda: self.get(f"{path}/{answer['id']}").get("finishedAt"))
-        return self.get(f"{path}/{answer['id']}")
+        until("the work has ended", lambda: self.get(f"jobs/{answer['id']}").get("finishedAt"))
+        return self.get(f"jobs/{answer['id']}")
 
     def answers(self, prompts):
         """Runs the prompts as a batch, and returns the texts of the answers."""

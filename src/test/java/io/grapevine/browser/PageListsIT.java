@@ -89,32 +89,32 @@ class PageListsIT extends PageFixture {
               {'failure':'permanent'},{'n':3},{'failure':'permanent'}]}\
             """);
     browser.open(page("attic-nas"));
-    browser.see("2 of 4 2 failed");
-    browser.open(page("attic-nas") + "#/batches/" + batch);
+    browser.see("2 of 4 children");
+    browser.open(page("attic-nas") + "#/jobs/" + batch);
 
-    browser.see("4 items: 2 succeeded, 2 failed");
+    browser.see("2 of 4 succeeded, 2 failed");
     browser.see("2 × the payload asks for a final failure");
     browser.see("Item n word 1 12345678901234567890 <b>one</b> 3 ");
-    browser.click("Retry the failed ones");
+    browser.click("Retry");
 
     await().atMost(PATIENCE).until(() -> !browser.address().endsWith(batch));
-    browser.see("4 items: 2 succeeded, 2 failed");
+    browser.see("2 of 4 succeeded, 2 failed");
     browser.see("show=vine");
-    JobQuery latest = JobQuery.builder(1).scope(new JobQuery.Scope.Batches()).build();
+    JobQuery latest = JobQuery.builder(1).build();
     assertThat(peer("attic-nas").getBean(Peer.class).coordination().store().list(latest).jobs())
         .map(retried -> retried.spec().options())
         .allMatch(options -> Duration.ofSeconds(77).equals(options.attemptTimeout()))
         .flatExtracting(JobOptions::readers)
         .containsExactly(new ReaderName("alice"));
-    browser.click("Batches");
-    browser.see("2 of 4 2 failed");
+    browser.click("Jobs");
+    browser.see("2 of 4 children");
   }
 
   @Test
   void batchSaysWhatItWaitsForAndCanBeCancelled() throws Exception {
     String batch = post("laptop", "batches", "{'type':'ehco','items':[1,2]}");
-    browser.open(page("laptop") + "#/batches/" + batch);
-    browser.see("2 items: 2 waiting");
+    browser.open(page("laptop") + "#/jobs/" + batch);
+    browser.see("0 of 2 succeeded, 2 waiting");
     browser.see("No machine");
 
     browser.click("Cancel");

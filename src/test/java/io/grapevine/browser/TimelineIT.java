@@ -79,9 +79,9 @@ class TimelineIT extends PageFixture {
 
     browser.press(Keys.ENTER);
 
-    browser.see("3 items: 3 succeeded");
-    assertThat(browser.address()).endsWith("#/batches/" + batch);
-    browser.see("Timeline succeeded");
+    browser.see("3 of 3 succeeded");
+    assertThat(browser.address()).endsWith("#/jobs/" + batch);
+    browser.see(" done");
   }
 
   @Test

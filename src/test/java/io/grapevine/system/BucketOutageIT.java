@@ -222,7 +222,6 @@ class BucketOutageIT {
                 "jobs/" + withFiles,
                 "jobs/" + withBodies,
                 "jobs/" + batch,
-                "batches/" + batch,
                 "/actuator/health/readiness"))
         .allSatisfy(path -> assertStatus(to(path), 200, 200));
     recover();

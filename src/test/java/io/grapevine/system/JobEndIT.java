@@ -100,8 +100,7 @@ class JobEndIT {
       expected.put(batch, "batch.ended SUCCEEDED");
 
       for (String id : expected.keySet()) {
-        awaitCallback(
-            "second", (id.equals(batch) ? "batches/" : "jobs/") + id, JobEndIT::isDelivered);
+        awaitCallback("second", "jobs/" + id, JobEndIT::isDelivered);
       }
 
       assertThat(receiver.requests()).hasSameSizeAs(expected.keySet());
@@ -141,7 +140,7 @@ class JobEndIT {
     String id = id(post("first", kind, "{\"type\":\"echo\"," + members + "}"));
 
     HttpResponse<String> answer =
-        send(to(peer, kind + "/" + id + suffix, "ann").header("Prefer", "wait=999"));
+        send(to(peer, "jobs/" + id + suffix, "ann").header("Prefer", "wait=999"));
 
     assertThat(answer.statusCode()).isEqualTo(200);
     assertThat(answer.body()).contains(suffix.isEmpty() ? "\"status\":\"SUCCEEDED\"" : slow);

@@ -197,14 +197,14 @@ class WhoMayIT {
         user.seesSecret(job + "/payload"),
         user.seesSecret(job + "/result"),
         user.get(job + "/events").statusCode() == 200,
-        user.seesSecret(batch),
+        user.seesSecret(JOBS + "/" + work.batch()),
         user.seesSecret(batch + "/results"),
         user.seesSecret(JOBS + "/" + work.batch() + "/payload"));
   }
 
   /** A client that may cancel hears that it is too late. */
   private static List<Boolean> cancels(User user, Work work) {
-    return Stream.of(JOBS + "/" + work.job(), BATCHES + "/" + work.batch())
+    return Stream.of(JOBS + "/" + work.job(), JOBS + "/" + work.batch())
         .map(path -> user.send("POST", path + "/cancel", "").statusCode() == 409)
         .toList();
   }
@@ -238,7 +238,7 @@ class WhoMayIT {
       assertThat(ben.get(list).body()).contains(named.job()).doesNotContain(unnamed.job());
       assertThat(ada.get(list).body()).contains(named.job(), unnamed.job());
     }
-    assertThat(ben.get(BATCHES).body()).contains(named.batch()).doesNotContain(unnamed.batch());
+    assertThat(ben.get(JOBS).body()).contains(named.batch()).doesNotContain(unnamed.batch());
     assertThat(ben.get(JOBS + "?parent=" + named.batch()).body()).contains("\"submitter\":\"ada\"");
     assertThat(ben.seesSecret(JOBS + "?parent=" + unnamed.batch())).isFalse();
   }
@@ -326,7 +326,7 @@ class WhoMayIT {
     String query = readers.stream().map("&reader="::concat).reduce("", String::concat);
     String items = "{\"type\":\"echo\",\"items\":[\"secret\"]}";
     String batch = idOf(ada.send("POST", BATCHES + "?label=a=secret" + query, items));
-    awaitSuccess(ada, BATCHES + "/" + batch);
+    awaitSuccess(ada, JOBS + "/" + batch);
     return new Work(job(ada, readers), batch);
   }
 

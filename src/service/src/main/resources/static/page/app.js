@@ -3,8 +3,6 @@
 import { get, logIn, logOut } from './api.js';
 import { h, render } from './dom.js';
 import * as add from './add.js';
-import * as batch from './batch.js';
-import * as batches from './batches.js';
 import * as home from './home.js';
 import * as job from './job.js';
 import * as jobs from './jobs.js';
@@ -20,9 +18,9 @@ import * as schedules from './schedules.js';
 import * as submit from './submit.js';
 
 /** By the first part of the address; those of one thing have its id as the second. */
-const VIEWS = new Map(Object.entries({ jobs, queues, batches, schedules, new: submit, outcomes, add }));
-const VIEWS_OF_ONE = new Map(Object.entries({ jobs: job, batches: batch, machines: machine }));
-const PAGES = [['', 'Machines'], ['jobs', 'Jobs'], ['queues', 'Queues'], ['batches', 'Batches'], ['schedules', 'Schedules'], ['outcomes', 'Outcomes']];
+const VIEWS = new Map(Object.entries({ jobs, queues, schedules, new: submit, outcomes, add }));
+const VIEWS_OF_ONE = new Map(Object.entries({ jobs: job, machines: machine }));
+const PAGES = [['', 'Machines'], ['jobs', 'Jobs'], ['queues', 'Queues'], ['schedules', 'Schedules'], ['outcomes', 'Outcomes']];
 const LOGIN = '#login=';
 
 const main = document.getElementById('main');

@@ -1,7 +1,7 @@
 // The children of a job: their counts, those that have failed, and a timeline by machine.
 
 import { get } from './api.js';
-import { progress } from './batches.js';
+import { showChildResults } from './child-results.js';
 import { h, render } from './dom.js';
 import { count, plural } from './format.js';
 import { jobHeads, jobRow } from './jobs.js';
@@ -20,6 +20,10 @@ export function showChildren(element, job, signal) {
   element.append(h('div', { class: 'heading' }, h('h2', null, 'Children'), h('a', { href: link('jobs', { parent }) }, 'All children')),
     counts, failures, timeline);
   showChildTimeline(timeline, parent, () => isOpen(job), signal);
+  // No worker has split a batch: the client has listed the children, and wants the result of each.
+  if (!job.attempts.length) {
+    showChildResults(element, parent, () => job.children, signal);
+  }
 
   return async latest => {
     job = latest;
@@ -47,4 +51,10 @@ export function showChildren(element, job, signal) {
 function mixedVersions([type, numbers]) {
   const versions = Object.entries(numbers).map(([version, number]) => `${version} (${plural(number, 'job')})`);
   return versions.length > 1 && h('p', { class: 'note warn' }, `The children of the type ${type} ran with different code: ${versions.join(', ')}.`);
+}
+
+function progress({ items, succeeded, failed, running }) {
+  const part = (tone, size) => h('i', { 'data-tone': tone, style: { width: `${100 * size / items}%` } });
+  return h('span', { class: 'tally', role: 'progressbar', 'aria-label': 'Items that ended', 'aria-valuenow': succeeded + failed, 'aria-valuemax': items },
+    part('good', succeeded), part('bad', failed), part('now', running));
 }

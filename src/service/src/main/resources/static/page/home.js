@@ -2,7 +2,6 @@
 
 import { showActivity } from './activity.js';
 import { call, get, now } from './api.js';
-import { showLatestBatches } from './batches.js';
 import { h, render } from './dom.js';
 import { clock, count, elapsed, milliseconds, peerName, plural, span } from './format.js';
 import { jobName } from './job-name.js';
@@ -21,6 +20,7 @@ const SHOWN_PER_MACHINE = 3;
 const MAX_TYPES = 8;
 const MAX_OFF = 24;
 const PAUSE_HOURS = 2;
+const CHILDREN_PAUSE = 2000;
 const EXAMINATION_PAUSE = 120000;
 /** While something needs attention, so that it disappears soon after it was corrected. */
 const REEXAMINATION_PAUSE = 15000;
@@ -29,7 +29,7 @@ const REEXAMINATION_PAUSE = 15000;
 let examined = { at: 0, findings: [] };
 
 export async function show({ element, parameters, signal, may }) {
-  const parts = Object.fromEntries(['findings', 'figures', 'machines', 'timeline', 'activity', 'batches', 'latest'].map(name => [name, h('div')]));
+  const parts = Object.fromEntries(['findings', 'figures', 'machines', 'timeline', 'activity', 'latest'].map(name => [name, h('div')]));
   render(element, heading('Machines',
     may('admin') && h('a', { class: 'button quiet', href: link('add') }, 'Add a machine'),
     may('submit') && h('a', { class: 'button', href: link('new') }, 'New job')));
@@ -78,9 +78,10 @@ export async function show({ element, parameters, signal, may }) {
   updates.addEventListener('job', readTotals, { signal });
   network.addEventListener('change', () => (seen.isRead ? draw() : readJobs()), { signal });
   every(REEXAMINATION_PAUSE, signal, examine);
+  // The stream of all jobs does not report the counts of children.
+  every(CHILDREN_PAUSE, signal, () => seen.latest.some(job => job.children && !job.finishedAt) && readJobs());
   showRecentWork(parts.timeline, parameters.period, signal);
   showActivity(parts.activity, signal);
-  showLatestBatches(parts.batches, signal);
   readJobs();
   readTotals();
   examine();

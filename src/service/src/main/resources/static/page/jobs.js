@@ -115,7 +115,7 @@ function showStates({ element, parameters: { status: chosen, retried, retrying, 
   const draw = queues => render(element, STATES.map(([name, title, filter]) => h('a', {
     href: link('jobs', { ...others, type, ...filter }),
     'aria-current': filter.status === chosen && filter.retried === retried && filter.retrying === retrying && 'true',
-  }, title, name && queues && [' ', h('strong', { title: 'Children are listed under their parent, and batches under Batches.' },
+  }, title, name && queues && [' ', h('strong', { title: 'Children are listed under their parent.' },
     count(queues.reduce((sum, queue) => sum + queue[name], 0)))])));
   const read = () => get('queues', {}, signal).then(
     ({ items, nextCursor }) => draw(!nextCursor && items.filter(queue => !type || queue.type === type)), () => {});

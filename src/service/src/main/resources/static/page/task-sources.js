@@ -130,16 +130,17 @@ function serial(action) {
   };
 }
 
-/** Shows the recent jobs and batches of this peer in an element, which stays empty until one of them has begun. */
+/** Shows the recent jobs of this peer in an element, which stays empty until one of them has begun. */
 export function showRecentWork(element, period, signal) {
   const jobs = new JobList({}, signal);
   const parents = new Map();
+  const targetOf = job => [job.labels.name ?? job.type, 'jobs/' + job.id];
   let latestStart = now();
   const from = () => (Number(period) > 0 ? now() - period * MINUTE : latestStart);
   const stream = new TaskStream(signal, {
     isByType: true,
     range: (bars, time) => ({ from: from(), to: Number(period) > 0 ? time : Math.max(extent(bars, time).to, latestStart + 1) }),
-    targetOf: job => parents.get(job.parent)?.target || [job.labels.name ?? job.type, 'jobs/' + job.id],
+    targetOf: job => parents.get(job.parent)?.target || targetOf(job),
   });
   const note = h('p', { class: 'hint' });
   // A child that a retry has kept is in the lists of both parents.
@@ -160,12 +161,12 @@ export function showRecentWork(element, period, signal) {
     await jobs.readOlder(isInRange, draw);
   });
   const readChildren = serial(async () => {
-    const { items } = await get('batches', { limit: MAX_PARENTS }, signal);
-    const latest = [...items, ...jobs.parents].sort((one, other) => (one.id < other.id ? 1 : -1)).slice(0, MAX_PARENTS);
+    const latest = [...jobs.parents].sort((one, other) => (one.id < other.id ? 1 : -1)).slice(0, MAX_PARENTS);
     for (const parent of latest.filter(one => !parents.get(one.id)?.isOver)) {
       if (!parent.finishedAt || isInRange(Date.parse(parent.finishedAt)) || !allBars().length) {
         const children = parents.get(parent.id)?.children ?? new JobList({ parent: parent.id }, signal);
-        parents.set(parent.id, { children, target: items.includes(parent) && [parent.labels.name ?? `batch of ${parent.type}`, 'batches/' + parent.id] });
+        // A parent without attempts, such as a batch, has no bar of its own, so those of its children lead to it.
+        parents.set(parent.id, { children, target: !parent.attempts.length && targetOf(parent) });
         await children.readNewest();
         await children.readOlder(time => allBars().length < MAX_JOBS && isInRange(time), draw);
         parents.get(parent.id).isOver = !isOpen(parent);
@@ -185,7 +186,7 @@ export function showRecentWork(element, period, signal) {
   element.hidden = true;
   element.append(h('div', { class: 'heading' }, h('h2', null, 'Timeline'), periodChoice(period, choose)), stream.element, note);
   updates.addEventListener('job', event => {
-    if (event.detail.attempts.length) {
+    if (event.detail.attempts.length || event.detail.children) {
       jobs.put(event.detail);
       draw();
     }
@@ -202,7 +203,7 @@ function periodChoice(period, choose) {
       PERIODS.map(([minutes, text]) => h('option', { value: minutes, selected: minutes === period }, text))));
 }
 
-/** Shows the children of a job or batch in an element. The stream of all jobs leaves children out, so they are polled. */
+/** Shows the children of a job in an element. The stream of all jobs leaves children out, so they are polled. */
 export function showChildTimeline(element, parent, isParentOpen, signal) {
   let children = new JobList({ parent }, signal);
   const stream = new TaskStream(signal, { targetOf: job => [`${job.type} ${nameOf(job) || job.id}`, 'jobs/' + job.id] });

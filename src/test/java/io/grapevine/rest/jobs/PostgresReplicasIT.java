@@ -186,14 +186,16 @@ class PostgresReplicasIT {
   @Test
   void batchShowsItsProgressAndStreamsItsResultsAtAnotherRequester() {
     String items = "{\"type\":\"echo\",\"items\":[1,{\"delay\":\"PT60S\"}]}";
-    String batch = "batches/" + id(peers.post("b", "batches", ANN, items));
+    String id = id(peers.post("b", "batches", ANN, items));
+    String batch = "jobs/" + id;
 
     await()
         .atMost(PATIENCE)
         .until(() -> peers.get("a", batch, ANN).findValuesAsString("succeeded").contains("1"));
     assertThat(peers.get("a", batch, ANN).hasNonNull("finishedAt")).isFalse();
 
-    try (Stream<String> lines = peers.lines(peers.to("a", batch + "/results?follow=true", ANN))) {
+    try (Stream<String> lines =
+        peers.lines(peers.to("a", "batches/" + id + "/results?follow=true", ANN))) {
       Iterator<String> results = lines.filter(line -> !line.isBlank()).iterator();
       assertThat(results.next()).contains("\"item\":1", "\"result\":1");
       cancel("a", batch);

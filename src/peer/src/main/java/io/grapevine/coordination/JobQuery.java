@@ -51,19 +51,13 @@ public record JobQuery(
     @Nullable JobId predecessor) {
   /** The kind of jobs in a page. */
   public sealed interface Scope {
-    /** Single jobs. */
+    /** Jobs without a parent, and also children if the query names a worker. */
     record Jobs() implements Scope {}
 
-    /**
-     * Single jobs that are newer than the given one, listed with the oldest first. The successors
-     * of a job include batches.
-     */
+    /** Jobs without a parent that are newer than the given one, listed with the oldest first. */
     record OldestFirst(@Nullable JobId after) implements Scope {}
 
-    /** Batches as a whole. */
-    record Batches() implements Scope {}
-
-    /** The children of one job or batch. */
+    /** The children of one job. */
     record ChildrenOf(JobId parent) implements Scope {}
   }
 
@@ -103,12 +97,10 @@ public record JobQuery(
 
   private boolean isInScope(JobSpec spec) {
     return switch (scope) {
-      case Scope.Jobs() -> !spec.isBatch() && (spec.parent() == null || worker != null);
+      case Scope.Jobs() -> spec.parent() == null || worker != null;
       case Scope.OldestFirst oldest ->
-          (!spec.isBatch() || predecessor != null)
-              && spec.parent() == null
+          spec.parent() == null
               && (oldest.after() == null || spec.id().compareTo(oldest.after()) > 0);
-      case Scope.Batches() -> spec.isBatch();
       // A child that a retry has adopted still names its first parent.
       case Scope.ChildrenOf _ -> spec.parent() != null;
     };

@@ -214,7 +214,7 @@ class ContractAgreementTest extends RestTest {
 
   private void compareMembers(String place, ResolvableType type, JsonNode schema) {
     if (type.toClass() == SubmissionView.class) {
-      // The schema is that of the job or batch, with one member that only this answer has.
+      // The schema is that of the job, with one member that only this answer has.
       compare(
           place + "/duplicate",
           ResolvableType.forClass(boolean.class),

@@ -455,8 +455,7 @@ class FilesTest {
             file("0", "a.txt", "one"),
             file("1", "b.txt", LARGE));
 
-    JsonNode batch =
-        answer(call(ADA, "POST", "batches?type=mirror", form, TYPE, FORM), 200, "Batch");
+    JsonNode batch = answer(call(ADA, "POST", "batches?type=mirror", form, TYPE, FORM), 200, "Job");
 
     List<JsonNode> lines = linesOf(batch);
     assertThat(lines.get(0))

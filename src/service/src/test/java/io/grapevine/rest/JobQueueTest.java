@@ -163,8 +163,7 @@ class JobQueueTest {
     String ofLater = echo("2", "'after':['%s']".formatted(later));
 
     awaitStatus(echo("3", "'after':['%s']".formatted(text(batch, "/id"))), "SUCCEEDED");
-    assertThat(text(get("batches/" + text(batch, "/id"), "Batch"), "/status"))
-        .isEqualTo("SUCCEEDED");
+    assertThat(text(get("jobs/" + text(batch, "/id"), "Job"), "/status")).isEqualTo("SUCCEEDED");
     awaitReason(ofLater, later);
     cancel(later);
     assertThat(text(awaitStatus(ofLater, "CANCELLED"), "/failure/detail")).contains(later);
@@ -203,6 +202,26 @@ class JobQueueTest {
       assertThat(text(call(ADA, "POST", "jobs/" + id + "/retry", "", 409), "/type"))
           .isEqualTo("/problems/not-retried");
     }
+  }
+
+  @Test
+  void batchIsListedCancelledRetriedAndDeletedByAFilter() {
+    String filter = "label=test=bulk-batch";
+    String batch =
+        text(call(ADA, "POST", "batches?type=no-worker&" + filter, "{'items':[1,2]}", 202), "/id");
+    awaitStatus(batch, "RUNNING");
+    assertThat(listed(filter)).containsExactly(batch);
+
+    call(ADA, "POST", "jobs/cancel?" + filter, "", 202);
+    awaitStatus(batch, "CANCELLED");
+    String retry =
+        text(call(ADA, "POST", "jobs/retry?status=CANCELLED&" + filter, "", 202), "/items/0/id");
+    assertThat(text(awaitStatus(retry, "RUNNING"), "/retryOf")).isEqualTo(batch);
+    cancel(retry);
+    awaitStatus(retry, "CANCELLED");
+
+    call(ADA, "POST", "jobs/delete?status=CANCELLED&" + filter, "", 200);
+    assertThat(listed(filter)).isEmpty();
   }
 
   @Test

@@ -51,7 +51,6 @@ class StrangersTourTest extends RestTest {
           "runJob",
           "cancelJob",
           "submitBatch",
-          "cancelBatch",
           "retryJob",
           "retryJobs",
           "cancelJobs",

@@ -755,16 +755,13 @@ final class JobTables {
   List<JobId> page(JobQuery query) {
     WhereClause where = new WhereClause();
     switch (query.scope()) {
-      case Scope.Jobs _ ->
-          where.and(query.worker() == null ? "batch IS NULL AND parent IS NULL" : "batch IS NULL");
+      case Scope.Jobs _ -> {
+        if (query.worker() == null) {
+          where.and("parent IS NULL");
+        }
+      }
       case Scope.OldestFirst oldest ->
-          where
-              .and(
-                  query.predecessor() == null
-                      ? "batch IS NULL AND parent IS NULL"
-                      : "parent IS NULL")
-              .andIfPresent("id > ?", oldest.after(), Columns::id);
-      case Scope.Batches _ -> where.and("batch IS NOT NULL");
+          where.and("parent IS NULL").andIfPresent("id > ?", oldest.after(), Columns::id);
       case Scope.ChildrenOf(JobId parent) ->
           where.and(
               "id IN (SELECT job FROM children WHERE children.parent = ?)", Columns.id(parent));
@@ -813,11 +810,7 @@ final class JobTables {
   private List<JobId> page(JobQuery query, WhereClause where) {
     boolean isOldestFirst = query.scope() instanceof Scope.OldestFirst;
     String order =
-        "ORDER BY %s %s LIMIT %s"
-            .formatted(
-                query.scope() instanceof Scope.Batches ? "batch" : "id",
-                isOldestFirst ? "ASC" : "DESC",
-                query.limit() + 1);
+        "ORDER BY id %s LIMIT %s".formatted(isOldestFirst ? "ASC" : "DESC", query.limit() + 1);
     List<String> statuses =
         Stream.of(JobStatus.values())
             .filter(it -> query.statuses().isEmpty() || query.statuses().contains(it))

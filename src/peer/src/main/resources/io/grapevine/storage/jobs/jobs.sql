@@ -345,7 +345,7 @@ FROM jobs WHERE owner > '' AND outcome IS NULL GROUP BY 1, 2, 3
 
 -- name: count_dead
 SELECT type, count(*) AS job_count FROM jobs
-WHERE coalesce(outcome, status) IN ('FAILED', 'REFUSED', 'EXPIRED') AND batch IS NULL AND parent IS NULL AND retried_by IS NULL GROUP BY type
+WHERE coalesce(outcome, status) IN ('FAILED', 'REFUSED', 'EXPIRED') AND parent IS NULL AND retried_by IS NULL GROUP BY type
 
 -- name: count_recent_ends
 -- The recursion is a loose index scan, which finds the clients of each outcome. So only recent jobs are read.

@@ -55,8 +55,9 @@ CREATE INDEX blobs_due ON blobs (kept_until) WHERE kept_until <> 0;
 -- Lists ----------------------------------------------------------------------------------------------------------------
 
 DROP INDEX jobs_dead;
+DROP INDEX jobs_by_batch;
 -- The second condition always holds. It keeps PostgreSQL from reading this whole index for a query that names no status.
-CREATE INDEX jobs_listed ON jobs (coalesce(outcome, status), id, type, client, batch, retried_by)
+CREATE INDEX jobs_listed ON jobs (coalesce(outcome, status), id, type, client, retried_by)
   WHERE parent IS NULL AND coalesce(outcome, status) IS NOT NULL;
 CREATE INDEX jobs_by_worker ON jobs (worker, id) WHERE worker IS NOT NULL;
 

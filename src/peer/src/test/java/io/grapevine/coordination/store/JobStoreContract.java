@@ -218,15 +218,14 @@ public abstract class JobStoreContract {
   }
 
   @Test
-  void pageHasEitherJobsOrBatchesButNoChildren() {
+  void pageHasJobsAndBatchesButNoChildren() {
     store.admit(submitted(1), null, null).join();
     store.admit(CoordinationSamples.submittedIn(2, job(2)), null, null).join();
     store.admit(CoordinationSamples.submittedIn(3, job(2)), null, null).join();
     store.admit(CoordinationSamples.submittedIn(4, job(5)), null, null).join();
     store.admit(CoordinationSamples.submittedIn(5, job(5)), null, null).join();
-    assertThat(ids(store.list(inScope(new JobQuery.Scope.Jobs())))).containsExactly(job(1));
-    assertThat(ids(store.list(inScope(new JobQuery.Scope.Batches()))))
-        .containsExactly(job(5), job(2));
+    assertThat(ids(store.list(inScope(new JobQuery.Scope.Jobs()))))
+        .containsExactly(job(5), job(2), job(1));
   }
 
   static List<JobEvent> historyOfASuccess(Content result) {

@@ -45,7 +45,6 @@ record PolledList(String name, String sql, List<Object> values) {
     lists.put("retrying", page().isRetrying(true));
     lists.put("of_worker", page().worker(StoredJobs.SELF));
     lists.put("running_on_worker", page().worker(StoredJobs.SELF).statuses(RUNNING));
-    lists.put("batches", page().scope(new JobQuery.Scope.Batches()));
     lists.put("successors", page().predecessor(JOB));
     lists.put("children", page().scope(children));
     lists.put("running_children", page().scope(children).statuses(RUNNING));

@@ -78,7 +78,7 @@ final class JobController {
   @Requires(AccessLevel.SUBMIT)
   ResponseEntity<SubmissionView<JobView>> submit(
       JobRequest job, @RequestHeader("Prefer") @Nullable String prefer) {
-    return submissions.submit(job, prefer, PATH, views::full, views::accepted);
+    return submissions.submit(job, prefer);
   }
 
   @PostMapping(path = "/bulk", consumes = MediaType.APPLICATION_JSON_VALUE)

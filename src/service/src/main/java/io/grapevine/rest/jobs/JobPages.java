@@ -12,8 +12,8 @@ import java.util.function.Predicate;
 import org.springframework.stereotype.Component;
 
 /**
- * Reads pages of jobs or batches, a few at a time. A long page needs much processor time, and a
- * virtual thread does not yield meanwhile, so health checks would have to wait for all of them.
+ * Reads pages of jobs, a few at a time. A long page needs much processor time, and a virtual thread
+ * does not yield meanwhile, so health checks would have to wait for all of them.
  */
 @Component
 final class JobPages {

@@ -1,6 +1,5 @@
 package io.grapevine.rest.jobs;
 
-import io.grapevine.coordination.ChildList;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.FailedPart;
 import io.grapevine.coordination.JobReader;
@@ -9,27 +8,23 @@ import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.StoredQueue.Wait;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Contact;
-import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WaitReason;
 import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.ledger.OutcomeLedger;
-import io.grapevine.limits.HeapBudget;
-import io.grapevine.rest.model.BatchView;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.JobView.Circumstances;
 import io.grapevine.rest.model.ResultView;
 import io.grapevine.rest.model.WaitText;
-import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
 
-/** Renders jobs and batches for clients. */
+/** Renders jobs for clients. */
 @Component
 final class JobViews {
   private final CoordinationService service;
@@ -161,38 +156,5 @@ final class JobViews {
         .filter(id::mayBelongTo)
         .flatMap(requester -> ledger.find(requester, id).stream())
         .findFirst();
-  }
-
-  /** The batch with its progress. */
-  BatchView batch(Job batch) {
-    Circumstances now = circumstances(batch);
-    CallbackStatus callback = store.callbackStatus(batch).orElse(null);
-    JobTrees.Counts counts =
-        now.children() != null
-            ? now.children()
-            : service
-                .payload(batch.id())
-                .map(items -> unstarted(batch, items))
-                .orElse(JobTrees.Counts.NONE);
-    return BatchView.of(batch, counts, now.waitsFor(), now.refusals(), callback, names);
-  }
-
-  /** A batch that was accepted, before it has any children. */
-  BatchView acceptedBatch(Job batch) {
-    return BatchView.of(
-        batch, unstarted(batch, batch.spec().payload()), null, List.of(), null, names);
-  }
-
-  private static JobTrees.Counts unstarted(Job batch, Content list) {
-    int items = 0;
-    try {
-      for (ChildList entries = new ChildList(list, batch.spec().type(), 0);
-          entries.next() != null; ) {
-        items++;
-      }
-    } catch (IOException | HeapBudget.NoMemoryException _) {
-      // A store that fails must not hide that the batch was accepted.
-    }
-    return new JobTrees.Counts(items, 0, 0, 0, null);
   }
 }

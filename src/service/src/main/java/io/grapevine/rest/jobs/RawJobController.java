@@ -20,12 +20,10 @@ import org.springframework.web.bind.annotation.RestController;
 final class RawJobController {
   private final SubmissionReader reader;
   private final Submissions submissions;
-  private final JobViews views;
 
-  RawJobController(SubmissionReader reader, Submissions submissions, JobViews views) {
+  RawJobController(SubmissionReader reader, Submissions submissions) {
     this.reader = reader;
     this.submissions = submissions;
-    this.views = views;
   }
 
   @PostMapping(path = "/api/v1/queues/{type}/jobs", produces = MediaType.APPLICATION_JSON_VALUE)
@@ -37,6 +35,6 @@ final class RawJobController {
       @RequestHeader("Prefer") @Nullable String prefer)
       throws IOException {
     JobRequest job = reader.rawJob(type, options, payload.value());
-    return submissions.submit(job, prefer, JobController.PATH, views::full, views::accepted);
+    return submissions.submit(job, prefer);
   }
 }

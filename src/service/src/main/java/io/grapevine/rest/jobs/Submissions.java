@@ -25,67 +25,57 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.ResponseEntity;
 import org.springframework.stereotype.Component;
 
-/**
- * Submits and cancels jobs and batches, and turns the answers of the service into HTTP responses.
- */
+/** Submits and cancels jobs, and turns the answers of the service into HTTP responses. */
 @Component
 final class Submissions {
 
   private final CoordinationService service;
+  private final JobViews views;
   private final Duration maxWait;
 
-  Submissions(CoordinationService service, RestProperties properties) {
+  Submissions(CoordinationService service, JobViews views, RestProperties properties) {
     this.service = service;
+    this.views = views;
     this.maxWait = properties.maxWait();
   }
 
   /**
-   * Submits a job or batch, and waits for its outcome if the client prefers that. The response is
-   * 200 with the outcome, else 202.
+   * Submits a job, and waits for its outcome if the client prefers that. The response is 200 with
+   * the outcome, else 202.
    *
    * @param prefer the header {@code Prefer}
-   * @param path the collection below which the {@code Location} is
-   * @param full renders the response
-   * @param bare renders it if the store cannot be read, since the client must still learn that the
-   *     job was accepted
    * @throws ProblemException if the job is not accepted
    */
-  <V> ResponseEntity<SubmissionView<V>> submit(
-      JobRequest request,
-      @Nullable String prefer,
-      String path,
-      Function<Job, V> full,
-      Function<Job, V> bare) {
+  ResponseEntity<SubmissionView<JobView>> submit(JobRequest request, @Nullable String prefer) {
     Optional<Duration> wait = WaitPreference.parse(prefer, maxWait);
     Submission answer = service.submit(request);
     Job accepted = accepted(answer, request);
     boolean isComplete;
-    V view;
+    JobView view;
     try {
       Job later = wait.map(limit -> awaited(accepted, limit)).orElse(accepted);
-      view = full.apply(later);
+      view = views.full(later);
       isComplete = wait.isPresent() && later.status().isFinal();
     } catch (StoreAccessException
         | UncheckedIOException
         | HeapBudget.NoMemoryException unreadable) {
       isComplete = false;
-      view = bare.apply(accepted);
+      view = views.accepted(accepted);
     }
     ResponseEntity.BodyBuilder response =
         ResponseEntity.status(isComplete ? 200 : 202)
-            .location(URI.create(Links.to(path + "/" + accepted.id())));
+            .location(URI.create(Links.to(JobController.PATH + "/" + accepted.id())));
     wait.ifPresent(
         granted -> response.header("Preference-Applied", WaitPreference.format(granted)));
     return response.body(new SubmissionView<>(view, answer instanceof Submission.Repeated));
   }
 
   /**
-   * Submits a job or batch.
+   * Submits a job.
    *
    * @throws ProblemException if it is not accepted
    */
@@ -173,8 +163,8 @@ final class Submissions {
   }
 
   /**
-   * Cancels a job or batch, and waits some seconds at most until that is in the store, so that a
-   * crash cannot undo it.
+   * Cancels a job, and waits some seconds at most until that is in the store, so that a crash
+   * cannot undo it.
    *
    * @return empty if it is unknown
    * @throws ProblemException if it ended in another way before

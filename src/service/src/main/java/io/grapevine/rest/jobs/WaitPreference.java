@@ -21,12 +21,12 @@ final class WaitPreference {
 
   /** The reads that support {@code Prefer: wait}. */
   private static final Pattern WAITING_READS =
-      Pattern.compile("(GET|HEAD) /api/v1/(jobs/[^/]+(/result)?|batches/[^/]+)");
+      Pattern.compile("(GET|HEAD) /api/v1/jobs/[^/]+(/result)?");
 
   private WaitPreference() {}
 
   /**
-   * How long a read of a job, a batch or a result may wait.
+   * How long a read of a job or a result may wait.
    *
    * @return empty for any other call, or if the client does not want to wait
    */

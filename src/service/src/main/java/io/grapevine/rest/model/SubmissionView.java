@@ -4,7 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 /**
- * A job or batch as the answer to its submission.
+ * A job as the answer to its submission.
  *
  * @param duplicate whether it existed already, with the same unique key or idempotency key
  */

@@ -89,7 +89,7 @@ class BatchesTest extends RestTest {
             "Idempotency-Key",
             "k");
     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(202);
-    assertThat(header(answer, "Location")).isEqualTo("/api/v1/batches/" + ID);
+    assertThat(header(answer, "Location")).isEqualTo("/api/v1/jobs/" + ID);
     JobRequest request = service.requests().getLast();
     assertThat(items(request)).isEqualTo("{\"a\": 1} \n[2]\n");
     assertThat(request.options().timeout()).isEqualTo(Duration.ofMinutes(5));
@@ -100,9 +100,7 @@ class BatchesTest extends RestTest {
     assertThat(request.idempotencyKey()).isEqualTo("k");
     JsonNode body = json(answer);
     assertThat(body.path("status").asString()).isEqualTo("QUEUED");
-    assertThat(body.path("items").asInt()).isEqualTo(2);
-    assertThat(body.path("queued").asInt()).isEqualTo(2);
-    assertThat(body.path("running").asInt()).isZero();
+    assertThat(body).isEqualTo(json(get("/api/v1/jobs/" + ID)));
   }
 
   @Test
@@ -267,12 +265,12 @@ class BatchesTest extends RestTest {
     Refusal refusal = new Refusal(1, JobSamples.peer(3), RefusalReason.UNSUITABLE, "not this one");
     service.waits(item, new WaitReason(WaitReason.Cause.NO_WORKER, List.of(), List.of(refusal), 2));
 
-    JsonNode refusals = json(get("/api/v1/batches/" + ID)).path("refusals");
+    JsonNode refusals = json(get("/api/v1/jobs/" + ID)).path("refusals");
 
     assertThat(refusals).hasSize(1);
     assertThat(refusals.get(0).path("reason").asString()).isEqualTo("UNSUITABLE");
     assertThat(refusals.get(0).path("detail").asString()).isEqualTo("not this one");
-    assertThat(json(get("/api/v1/batches/" + ID)).path("waitsFor").asString(""))
+    assertThat(json(get("/api/v1/jobs/" + ID)).path("waitsFor").asString(""))
         .contains("not this one");
 
     service.waits(
@@ -282,7 +280,7 @@ class BatchesTest extends RestTest {
             List.of(new WaitReason.AwaitedWorker(JobSamples.peer(3), null)),
             List.of(),
             2));
-    assertThat(json(get("/api/v1/batches/" + ID)).path("refusals")).isEmpty();
+    assertThat(json(get("/api/v1/jobs/" + ID)).path("refusals")).isEmpty();
   }
 
   @Test
@@ -297,11 +295,8 @@ class BatchesTest extends RestTest {
           }
         });
 
-    for (String path : List.of("/api/v1/jobs/", "/api/v1/batches/")) {
-      assertThat(json(get(path + ID)).path("waitsFor").asString(""))
-          .as(path)
-          .isEqualTo("The disk is full.");
-    }
+    assertThat(json(get("/api/v1/jobs/" + ID)).path("waitsFor").asString(""))
+        .isEqualTo("The disk is full.");
   }
 
   @Test
@@ -351,12 +346,8 @@ class BatchesTest extends RestTest {
 
   @Test
   void unknownBatchIsNotFound() throws Exception {
-    problem(get("/api/v1/batches/" + ID), 404, "batch-not-found", "Batch not found");
-    problem(get("/api/v1/batches/x"), 404, "batch-not-found", "Batch not found");
+    problem(get("/api/v1/batches/" + ID + "/results"), 404, "batch-not-found", "Batch not found");
     problem(get("/api/v1/batches/x/results"), 404, "batch-not-found", "Batch not found");
-    problem(
-        post("/api/v1/batches/" + ID + "/cancel", ""), 404, "batch-not-found", "Batch not found");
-    assertThat(json(get("/api/v1/batches")).path("items").isEmpty()).isTrue();
   }
 
   @Test

@@ -128,7 +128,6 @@ class ListJobsTest extends RestTest {
           """
           jobs?nonsense=1            | nonsense | label, limit, status
           jobs?Status=FAILED         | Status   | label, limit, status
-          batches?label=a=b          | label    | cursor, limit, type
           workers?name=a             | name     | cursor, limit, type
           outcomes?label=a=b         | label    | cursor, limit, requester, since, status, type, worker
           outcomes/totals?limit=1&b= | b        | by, limit

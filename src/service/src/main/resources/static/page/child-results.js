@@ -1,34 +1,21 @@
-// One batch: its progress, why items failed, and its first results.
+// The results of a job's children as a table, and their failures grouped by reason.
 
-import { call, decoderFor, get, getBlob } from './api.js';
-import { readItems } from './batch-items.js';
-import { progress } from './batches.js';
+import { decoderFor, getBlob, send } from './api.js';
 import { h, render } from './dom.js';
 import { downloadButton } from './files.js';
-import { count, plural } from './format.js';
-import { action, age, duration, errorText, heading, isOpen, jobStatus, labels, problem } from './parts.js';
-import { link } from './router.js';
+import { count, exactly, plural } from './format.js';
+import { errorText, problem } from './parts.js';
 import { recordRows, table } from './table.js';
-import { showChildTimeline } from './task-sources.js';
 
 const PAUSE = 1000;
 const MAX_RESULTS = 200;
 const MAX_REASONS = 20;
 const MAX_EXAMPLES = 20;
 
-export async function show({ element, id, signal, may }) {
-  const path = 'batches/' + encodeURIComponent(id);
-  const parts = { head: h('div'), timeline: h('section', null, h('h2', null, 'Timeline')), failures: h('section'), results: h('section') };
-  let batch;
-
-  async function readBatch() {
-    batch = await get(path, {}, signal);
-    return head(batch, may('submit') && (isOpen(batch)
-      ? action('Cancel', () => call('POST', path + '/cancel'), { class: 'button quiet danger', 'data-key': 'cancel' })
-      : batch.failed > 0 && action('Retry the failed ones', async () => {
-        location.hash = link('batches/' + (await call('POST', `jobs/${encodeURIComponent(id)}/retry`)).id);
-      }, { class: 'button' })));
-  }
+/** Appends both to an element, and keeps them up to date. The function "counts" returns the latest counts of the children. */
+export function showChildResults(element, id, counts, signal) {
+  const path = `batches/${encodeURIComponent(id)}/results`;
+  const parts = { failures: h('section'), results: h('section') };
 
   /** Reads a part again whenever its version has changed. Large batches take long to read, so they get longer pauses. */
   async function follow(part, version, read) {
@@ -50,29 +37,30 @@ export async function show({ element, id, signal, may }) {
     }
   }
 
-  render(parts.head, await readBatch());
-  signal.throwIfAborted();
-  element.append(...Object.values(parts));
-  showChildTimeline(parts.timeline, id, () => isOpen(batch), signal);
-  follow(parts.head, () => (isOpen(batch) ? performance.now() : 0), readBatch);
-  follow(parts.failures, () => batch.failed,
-    async () => failures(path, await readItems(id, { failed: true, signal })));
-  follow(parts.results, () => Math.min(batch.succeeded, MAX_RESULTS),
-    async () => results(path, await readItems(id, { failed: false, most: MAX_RESULTS, signal })));
+  element.append(parts.failures, parts.results);
+  follow(parts.failures, () => counts().failed,
+    async () => failures(path, await readItems(path, { failed: true, signal })));
+  follow(parts.results, () => Math.min(counts().succeeded, MAX_RESULTS),
+    async () => results(path, await readItems(path, { failed: false, most: MAX_RESULTS, signal })));
 }
 
-function head(batch, button) {
-  const counts = { succeeded: batch.succeeded, failed: batch.failed, running: batch.running, waiting: batch.queued };
-  return [
-    heading(batch.labels.name ?? `Batch of ${batch.type}`, button),
-    h('p', { class: 'summary' }, jobStatus(batch), batch.finishedAt ? ' after ' : ' for ',
-      duration(batch.submittedAt, batch.finishedAt), batch.finishedAt && [', ', age(batch.finishedAt)], labels(batch.labels)),
-    batch.waitsFor && h('p', { class: 'note plain' }, batch.waitsFor),
-    progress(batch),
-    h('p', null, plural(batch.items, 'item'), ': ',
-      Object.entries(counts).filter(([, number]) => number).map(([name, number]) => `${count(number)} ${name}`).join(', '),
-      ' · ', h('a', { href: link('jobs', { parent: batch.id }) }, 'Show as jobs')),
-  ];
+/** The lines of the items that failed, or of the others. Stops reading when it has enough: a batch may have gigabytes. */
+async function readItems(path, { failed, most = Infinity, signal }) {
+  const response = await send('GET', path, { parameters: { failed }, headers: { Accept: '*/*' }, signal });
+  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+  let items = [];
+  let rest = '';
+  while (items.length < most) {
+    const { value, done } = await reader.read();
+    if (done) {
+      break;
+    }
+    const lines = (rest + value).split('\n');
+    rest = lines.pop();
+    items = items.concat(lines.filter(Boolean).map(line => JSON.parse(line, exactly)).filter(item => Boolean(item.failure) === failed));
+  }
+  await reader.cancel();
+  return items.slice(0, most);
 }
 
 /** Failures have the same reason if they differ only in addresses and numbers. A status of HTTP does make a difference. */
@@ -82,7 +70,7 @@ const reasonOf = ({ failure }) => failure.code + String(failure.detail)
 function failures(path, lines) {
   const reasons = [...Map.groupBy(lines, reasonOf)].sort(([, one], [, other]) => other.length - one.length);
   return lines.length > 0 && [
-    section('Failures by reason', () => getBlob(path + '/results', { failed: true }), 'failures.ndjson'),
+    section('Failures by reason', () => getBlob(path, { failed: true }), 'failures.ndjson'),
     reasons.slice(0, MAX_REASONS).map(([reason, all]) => h('details', { class: 'reason', 'data-key': reason },
       // The last line of a stack trace has its cause.
       h('summary', null, h('strong', null, `${count(all.length)} × `), String(all[0].failure.detail).trim().split('\n').at(-1)),
@@ -96,7 +84,7 @@ function failures(path, lines) {
 function results(path, lines) {
   const records = lines.sort((one, other) => one.item - other.item).map(columns);
   return lines.length > 0 && [
-    section('Results', () => getBlob(path + '/results'), 'results.ndjson'),
+    section('Results', () => getBlob(path), 'results.ndjson'),
     lines.length === MAX_RESULTS && h('p', { class: 'quiet' }, `These are the first ${MAX_RESULTS}. The download has all.`),
     h('div', { class: 'result items', tabindex: 0, role: 'group', 'aria-label': 'Results' },
       table(recordRows(records).map((cells, place) => [place ? String(lines[place - 1].item) : 'Item', ...cells]), text => h('span', { title: text }, text))),
