@@ -15,16 +15,31 @@ export async function show({ element, signal, may }) {
   element.append(invitation, members);
 
   const invited = ({ line, singleUse, warning }) => {
-    render(invitation,
+    render(
+      invitation,
       warning && h('p', { class: 'note warn' }, warning),
       h('p', null, 'Install Grapevine on the new machine, and run this there as a user other than root:'),
       copyable('grapevine work tasks.py --join'),
-      h('p', { class: 'quiet' }, 'It does the tasks of that Python file. For the built-in work types, run ', h('code', null, 'grapevine serve --join'), ' instead.'),
+      h(
+        'p',
+        { class: 'quiet' },
+        'It does the tasks of that Python file. For the built-in work types, run ',
+        h('code', null, 'grapevine serve --join'),
+        ' instead.',
+      ),
       h('p', null, 'Paste this invitation when it asks:'),
       copyable(line),
-      h('p', { class: 'quiet' }, singleUse ? 'Keep it secret. It works for one machine, for a day.'
-        : 'Keep it secret: each machine that has it can join.'),
-      h('p', { class: 'actions' }, action('Invite another machine', () => render(invitation, offer()), { class: 'button quiet' })));
+      h(
+        'p',
+        { class: 'quiet' },
+        singleUse ? 'Keep it secret. It works for one machine, for a day.' : 'Keep it secret: each machine that has it can join.',
+      ),
+      h(
+        'p',
+        { class: 'actions' },
+        action('Invite another machine', () => render(invitation, offer()), { class: 'button quiet' }),
+      ),
+    );
   };
   const read = async () => {
     try {
@@ -33,26 +48,37 @@ export async function show({ element, signal, may }) {
       const administrators = items.filter(member => member.administrator);
       const isHere = !administrators.length || administrators.some(member => member.self);
       if (!invitation.hasChildNodes()) {
-        render(invitation, isDashboard ? remoteWorker(invitation)
-          : !administrators.length ? firstSteps() : isHere ? offer() : elsewhere(administrators));
+        render(
+          invitation,
+          isDashboard ? remoteWorker(invitation) : !administrators.length ? firstSteps() : isHere ? offer() : elsewhere(administrators),
+        );
       }
       const mayRemove = privateNetwork && isHere && may('admin');
-      render(members, h('h2', null, 'Members'), table(items, mayRemove, read),
-        pools.length > 0 && [h('h2', null, 'Pools'), poolTable(pools, mayRemove, read)]);
+      render(
+        members,
+        h('h2', null, 'Members'),
+        table(items, mayRemove, read),
+        pools.length > 0 && [h('h2', null, 'Pools'), poolTable(pools, mayRemove, read)],
+      );
     } catch (failure) {
       if (failure.name !== 'AbortError') {
         render(members, problem(failure));
       }
     }
   };
-  const offer = () => (may('admin')
-    ? [
-      h('p', null, 'An invitation is one line. The new machine needs it once, and must reach this one.'),
-      workerForm('Invite a worker', invited),
-      h('p', null, 'A full member may read and run every job, so invite only a machine that you trust as one.'),
-      h('p', { class: 'actions' }, action('Invite a full member', async () => invited(await invite({ member: true })), { class: 'button quiet' })),
-    ]
-    : h('p', { class: 'note warn' }, 'Your key does not let you invite machines. Ask for one with the right admin.'));
+  const offer = () =>
+    may('admin')
+      ? [
+          h('p', null, 'An invitation is one line. The new machine needs it once, and must reach this one.'),
+          workerForm('Invite a worker', invited),
+          h('p', null, 'A full member may read and run every job, so invite only a machine that you trust as one.'),
+          h(
+            'p',
+            { class: 'actions' },
+            action('Invite a full member', async () => invited(await invite({ member: true })), { class: 'button quiet' }),
+          ),
+        ]
+      : h('p', { class: 'note warn' }, 'Your key does not let you invite machines. Ask for one with the right admin.');
   every(5000, signal, read);
   await read();
 }
@@ -66,32 +92,65 @@ function workerForm(text, invited) {
   const types = h('input', { id: 'invited-types', type: 'text' });
   const pool = h('input', { id: 'invited-pool', type: 'text' });
   const children = h('input', { id: 'invited-children', type: 'checkbox' });
-  const field = (label, input, hint) => h('div', { class: input.type === 'checkbox' ? 'field check' : 'field' },
-    h('label', { for: input.id }, label), input, h('span', { class: 'hint' }, hint));
-  return h('div', { 'data-key': 'worker-form' },
+  const field = (label, input, hint) =>
+    h(
+      'div',
+      { class: input.type === 'checkbox' ? 'field check' : 'field' },
+      h('label', { for: input.id }, label),
+      input,
+      h('span', { class: 'hint' }, hint),
+    );
+  return h(
+    'div',
+    { 'data-key': 'worker-form' },
     field('Work types', types, 'The worker gets only jobs of these types. Separate them with commas.'),
     field('Pool', pool, 'Optional. With a name here, any number of workers can use the invitation, until you remove the pool.'),
-    field('May return children', children,
-      'This lets it split jobs, and so make your other machines run these types with payloads of its choice, and read their results.'),
-    h('p', { class: 'actions' }, action(text, async () => {
-      const names = types.value.split(/[\s,]+/).filter(Boolean);
-      if (!names.length) {
-        throw new Error('Name at least one work type.');
-      }
-      invited(await invite({ types: names, pool: pool.value.trim() || undefined, children: children.checked }));
-    }, { class: 'button' })));
+    field(
+      'May return children',
+      children,
+      'This lets it split jobs, and so make your other machines run these types with payloads of its choice, and read their results.',
+    ),
+    h(
+      'p',
+      { class: 'actions' },
+      action(
+        text,
+        async () => {
+          const names = types.value.split(/[\s,]+/).filter(Boolean);
+          if (!names.length) {
+            throw new Error('Name at least one work type.');
+          }
+          invited(await invite({ types: names, pool: pool.value.trim() || undefined, children: children.checked }));
+        },
+        { class: 'button' },
+      ),
+    ),
+  );
 }
 
 /** A remote worker of an application joins by a setting. */
 function remoteWorker(element) {
   const invited = ({ line, singleUse, warning }) => {
-    render(element,
+    render(
+      element,
       warning && h('p', { class: 'note warn' }, warning),
-      h('p', null, 'Start the remote worker with this line as its setting ', h('code', null, 'grapevine.network.invitation'),
-        ', or paste it into ', h('code', null, 'grapevine work tasks.py --join'), ':'),
+      h(
+        'p',
+        null,
+        'Start the remote worker with this line as its setting ',
+        h('code', null, 'grapevine.network.invitation'),
+        ', or paste it into ',
+        h('code', null, 'grapevine work tasks.py --join'),
+        ':',
+      ),
       copyable(line),
-      h('p', { class: 'quiet' }, singleUse ? 'Keep it secret. It works for one worker, for a day.' : 'Keep it secret: each machine that has it can join.',
-        ' A worker needs a fixed port in grapevine.network.listen of this application.'));
+      h(
+        'p',
+        { class: 'quiet' },
+        singleUse ? 'Keep it secret. It works for one worker, for a day.' : 'Keep it secret: each machine that has it can join.',
+        ' A worker needs a fixed port in grapevine.network.listen of this application.',
+      ),
+    );
   };
   return workerForm('Invite a remote worker', invited);
 }
@@ -104,11 +163,27 @@ function elsewhere(administrators) {
 /** A network without a list of members has no invitations. */
 function firstSteps() {
   return [
-    h('p', null, 'This network has no list of members, and so no invitations: it runs on one machine for trying things out, is open to all, or has a shared key.'),
+    h(
+      'p',
+      null,
+      'This network has no list of members, and so no invitations: it runs on one machine for trying things out, is open to all, or has a shared key.',
+    ),
     h('p', null, 'To begin a private network, stop this peer, and start one with the default settings:'),
     copyable('grapevine serve'),
-    h('p', null, 'Then run ', h('code', null, 'grapevine invite TYPE'), ' in another terminal, and ', h('code', null, 'grapevine work tasks.py --join'), ' on the new machine.'),
-    h('p', { class: 'quiet' }, 'If you set grapevine.network.open, start the new machine with it too, and with an address of this one in grapevine.network.bootstrap.'),
+    h(
+      'p',
+      null,
+      'Then run ',
+      h('code', null, 'grapevine invite TYPE'),
+      ' in another terminal, and ',
+      h('code', null, 'grapevine work tasks.py --join'),
+      ' on the new machine.',
+    ),
+    h(
+      'p',
+      { class: 'quiet' },
+      'If you set grapevine.network.open, start the new machine with it too, and with an address of this one in grapevine.network.bootstrap.',
+    ),
   ];
 }
 
@@ -124,28 +199,87 @@ function role({ administrator, types, children, pool }) {
 }
 
 function poolTable(pools, mayRemove, changed) {
-  return h('table', null,
-    h('thead', null, h('tr', null, ['Pool', 'Work types', ''].map(text => h('th', null, text)))),
-    h('tbody', null, pools.map(pool => h('tr', { 'data-key': pool.peerId },
-      h('td', null, pool.name),
-      h('td', null, rights(pool)),
-      h('td', { class: 'end' }, mayRemove && action('Remove the pool', async () => {
-        await remove(pool.peerId, `the pool ${pool.name} with all its machines`);
-        await changed();
-      }, { class: 'link danger' }))))));
+  return h(
+    'table',
+    null,
+    h(
+      'thead',
+      null,
+      h(
+        'tr',
+        null,
+        ['Pool', 'Work types', ''].map(text => h('th', null, text)),
+      ),
+    ),
+    h(
+      'tbody',
+      null,
+      pools.map(pool =>
+        h(
+          'tr',
+          { 'data-key': pool.peerId },
+          h('td', null, pool.name),
+          h('td', null, rights(pool)),
+          h(
+            'td',
+            { class: 'end' },
+            mayRemove &&
+              action(
+                'Remove the pool',
+                async () => {
+                  await remove(pool.peerId, `the pool ${pool.name} with all its machines`);
+                  await changed();
+                },
+                { class: 'link danger' },
+              ),
+          ),
+        ),
+      ),
+    ),
+  );
 }
 
 function table(members, mayRemove, changed) {
-  return h('table', null,
-    h('thead', null, h('tr', null, ['Machine', 'State', 'Role', 'Last seen', ''].map(text => h('th', null, text)))),
-    h('tbody', null, members.map(member => h('tr', { 'data-key': member.peerId },
-      h('td', null, machine(member.peerId, member.name)),
-      h('td', null, member.self ? 'this one' : member.connected ? 'connected' : 'not connected'),
-      h('td', null, role(member)),
-      h('td', null, member.lastSeen && !member.self ? age(member.lastSeen) : ''),
-      h('td', { class: 'end' }, !member.self && member.invitedBy && mayRemove
-        && action('Remove', async () => {
-          await remove(member.peerId, peerName(member.name, member.peerId));
-          await changed();
-        }, { class: 'link danger' }))))));
+  return h(
+    'table',
+    null,
+    h(
+      'thead',
+      null,
+      h(
+        'tr',
+        null,
+        ['Machine', 'State', 'Role', 'Last seen', ''].map(text => h('th', null, text)),
+      ),
+    ),
+    h(
+      'tbody',
+      null,
+      members.map(member =>
+        h(
+          'tr',
+          { 'data-key': member.peerId },
+          h('td', null, machine(member.peerId, member.name)),
+          h('td', null, member.self ? 'this one' : member.connected ? 'connected' : 'not connected'),
+          h('td', null, role(member)),
+          h('td', null, member.lastSeen && !member.self ? age(member.lastSeen) : ''),
+          h(
+            'td',
+            { class: 'end' },
+            !member.self &&
+              member.invitedBy &&
+              mayRemove &&
+              action(
+                'Remove',
+                async () => {
+                  await remove(member.peerId, peerName(member.name, member.peerId));
+                  await changed();
+                },
+                { class: 'link danger' },
+              ),
+          ),
+        ),
+      ),
+    ),
+  );
 }

@@ -46,20 +46,25 @@ export function now() {
 /** The address of a resource; absent and empty parameters are left out. */
 export function address(path, parameters = {}) {
   const query = new URLSearchParams(
-    Object.entries(parameters).filter(([, value]) => value !== undefined && value !== null && value !== ''));
+    Object.entries(parameters).filter(([, value]) => value !== undefined && value !== null && value !== ''),
+  );
   return ROOT + path + (query.size ? '?' + query : '');
 }
 
 /** Like fetch, which cannot report how many bytes of a body it has sent. */
-const fetchReporting = onProgress => (url, { method, headers, body }) => new Promise((resolve, reject) => {
-  const request = new XMLHttpRequest();
-  request.open(method, url);
-  Object.entries(headers).forEach(([name, value]) => request.setRequestHeader(name, value));
-  request.upload.onprogress = onProgress;
-  request.onload = () => resolve(new Response(request.response || null, { status: request.status, headers: { Date: request.getResponseHeader('Date') } }));
-  request.onerror = request.onabort = reject;
-  request.send(body);
-});
+const fetchReporting =
+  onProgress =>
+  (url, { method, headers, body }) =>
+    new Promise((resolve, reject) => {
+      const request = new XMLHttpRequest();
+      request.open(method, url);
+      Object.entries(headers).forEach(([name, value]) => request.setRequestHeader(name, value));
+      request.upload.onprogress = onProgress;
+      request.onload = () =>
+        resolve(new Response(request.response || null, { status: request.status, headers: { Date: request.getResponseHeader('Date') } }));
+      request.onerror = request.onabort = reject;
+      request.send(body);
+    });
 
 /** The response to a call that succeeds, with its body unread. */
 export async function send(method, path, { parameters, body, headers, signal, onProgress } = {}) {
@@ -106,7 +111,9 @@ export async function getText(path, signal) {
 export async function getBeginning(path, signal, most) {
   const read = range => send('GET', path, { signal, headers: { Accept: '*/*', ...range } });
   // Empty content has no range to send.
-  const response = await read({ Range: `bytes=0-${most - 1}` }).catch(failure => (failure.status === 416 ? read() : Promise.reject(failure)));
+  const response = await read({ Range: `bytes=0-${most - 1}` }).catch(failure =>
+    failure.status === 416 ? read() : Promise.reject(failure),
+  );
   const mediaType = response.headers.get('Content-Type');
   const data = await response.arrayBuffer();
   const size = Number(response.headers.get('Content-Range')?.split('/')[1] ?? data.byteLength);

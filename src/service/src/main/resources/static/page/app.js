@@ -20,7 +20,13 @@ import * as submit from './submit.js';
 /** By the first part of the address; those of one thing have its id as the second. */
 const VIEWS = new Map(Object.entries({ jobs, queues, schedules, new: submit, outcomes, add }));
 const VIEWS_OF_ONE = new Map(Object.entries({ jobs: job, machines: machine }));
-const PAGES = [['', 'Machines'], ['jobs', 'Jobs'], ['queues', 'Queues'], ['schedules', 'Schedules'], ['outcomes', 'Outcomes']];
+const PAGES = [
+  ['', 'Machines'],
+  ['jobs', 'Jobs'],
+  ['queues', 'Queues'],
+  ['schedules', 'Schedules'],
+  ['outcomes', 'Outcomes'],
+];
 const LOGIN = '#login=';
 
 const main = document.getElementById('main');
@@ -73,8 +79,10 @@ async function route() {
 
 function drawNavigation(name) {
   const page = { machines: '', add: '' }[name] ?? name;
-  render(document.getElementById('nav'), PAGES.map(([path, text]) =>
-    h('a', { href: link(path), 'data-key': path, 'aria-current': path === page && 'page' }, text)));
+  render(
+    document.getElementById('nav'),
+    PAGES.map(([path, text]) => h('a', { href: link(path), 'data-key': path, 'aria-current': path === page && 'page' }, text)),
+  );
 }
 
 /** Logs in with the code of a link or with a key, and shows the view that the address names. */
@@ -109,10 +117,14 @@ async function start() {
   // Several calls may find out that the login has ended; the key may be half typed by then.
   addEventListener('unauthorized', () => isAsking || askForKey());
   let pause = 0;
-  addEventListener('scroll', () => {
-    clearTimeout(pause);
-    pause = setTimeout(() => history.replaceState({ scroll: Math.round(scrollY) }, ''), 150);
-  }, { passive: true });
+  addEventListener(
+    'scroll',
+    () => {
+      clearTimeout(pause);
+      pause = setTimeout(() => history.replaceState({ scroll: Math.round(scrollY) }, ''), 150);
+    },
+    { passive: true },
+  );
   updates.addEventListener('offline', () => (document.getElementById('offline').hidden = false));
   updates.addEventListener('online', () => (document.getElementById('offline').hidden = true));
   document.getElementById('logout').onclick = async () => {

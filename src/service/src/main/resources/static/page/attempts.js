@@ -19,14 +19,25 @@ export function showAttempts(element, path, signal) {
   function draw(next = job) {
     job = next;
     // The key changes when a later attempt begins, which folds this one.
-    render(element, startedAttempts(job).reverse().map((attempt, place) => h('details', {
-      class: 'attempt',
-      open: place === 0,
-      'data-key': `${attempt.number} ${place === 0}`,
-      'data-number': attempt.number,
-      'data-tone': attemptTone(attempt, job),
-      ontoggle: readLogs,
-    }, describe(attempt, job, logs.get(attempt.number)))));
+    render(
+      element,
+      startedAttempts(job)
+        .reverse()
+        .map((attempt, place) =>
+          h(
+            'details',
+            {
+              class: 'attempt',
+              open: place === 0,
+              'data-key': `${attempt.number} ${place === 0}`,
+              'data-number': attempt.number,
+              'data-tone': attemptTone(attempt, job),
+              ontoggle: readLogs,
+            },
+            describe(attempt, job, logs.get(attempt.number)),
+          ),
+        ),
+    );
   }
 
   async function readLog({ number, end }) {
@@ -43,7 +54,9 @@ export function showAttempts(element, path, signal) {
   }
 
   function readLogs() {
-    (job ? startedAttempts(job) : []).filter(({ number }) => !skipped.has(number) && element.querySelector(`[open][data-number="${number}"]`)).forEach(readLog);
+    (job ? startedAttempts(job) : [])
+      .filter(({ number }) => !skipped.has(number) && element.querySelector(`[open][data-number="${number}"]`))
+      .forEach(readLog);
   }
 
   every(LOG_PAUSE, signal, readLogs);
@@ -56,9 +69,15 @@ function describe(attempt, job, log) {
   const detail = end === 'SUCCEEDED' ? '' : attempt.detail.trim();
   const trace = [detail !== job.error && !stackTrace?.includes(detail) && detail, stackTrace].filter(Boolean).join('\n\n');
   return [
-    h('summary', null, h('strong', null, `Attempt ${number}: `), attemptTitle(attempt, job), ' ',
+    h(
+      'summary',
+      null,
+      h('strong', null, `Attempt ${number}: `),
+      attemptTitle(attempt, job),
+      ' ',
       h('span', { class: 'quiet' }, duration(startedAt, endedAt), endedAt && [', ', age(endedAt)]),
-      codeVersion && [' ', h('span', { class: 'label' }, `code ${codeVersion}`)]),
+      codeVersion && [' ', h('span', { class: 'label' }, `code ${codeVersion}`)],
+    ),
     trace && traceView(trace),
     progress && end !== 'SUCCEEDED' && h('p', { class: 'progress' }, progressBar(progress)),
     log && [h('h2', null, 'Log'), code('Log', log, true)],
@@ -69,9 +88,18 @@ function describe(attempt, job, log) {
 export const traceView = trace => code('Error', trace, trace.startsWith('Traceback'));
 
 function code(name, text, showsEnd) {
-  return h('div', { class: showsEnd ? 'code tail' : 'code', 'data-key': name, tabindex: 0, role: 'group', 'aria-label': name }, h('pre', null, text));
+  return h(
+    'div',
+    { class: showsEnd ? 'code tail' : 'code', 'data-key': name, tabindex: 0, role: 'group', 'aria-label': name },
+    h('pre', null, text),
+  );
 }
 
 /** Drops ANSI escape sequences, and the text that a carriage return overwrites in a terminal, as in a progress bar. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: These sequences begin with the character ESC.
-const plainLog = text => text.replace(/\x1b\[[\d;?]*[A-Za-z]/g, '').split('\n').map(line => line.split('\r').findLast(Boolean)).join('\n');
+const plainLog = text =>
+  text
+    // biome-ignore lint/suspicious/noControlCharactersInRegex: These sequences begin with the character ESC.
+    .replace(/\x1b\[[\d;?]*[A-Za-z]/g, '')
+    .split('\n')
+    .map(line => line.split('\r').findLast(Boolean))
+    .join('\n');

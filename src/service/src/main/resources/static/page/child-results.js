@@ -38,10 +38,16 @@ export function showChildResults(element, id, counts, signal) {
   }
 
   element.append(parts.failures, parts.results);
-  follow(parts.failures, () => counts().failed,
-    async () => failures(path, await readItems(path, { failed: true, signal })));
-  follow(parts.results, () => Math.min(counts().succeeded, MAX_RESULTS),
-    async () => results(path, await readItems(path, { failed: false, most: MAX_RESULTS, signal })));
+  follow(
+    parts.failures,
+    () => counts().failed,
+    async () => failures(path, await readItems(path, { failed: true, signal })),
+  );
+  follow(
+    parts.results,
+    () => Math.min(counts().succeeded, MAX_RESULTS),
+    async () => results(path, await readItems(path, { failed: false, most: MAX_RESULTS, signal })),
+  );
 }
 
 /** The lines of the items that failed, or of the others. Stops reading when it has enough: a batch may have gigabytes. */
@@ -57,38 +63,67 @@ async function readItems(path, { failed, most = Infinity, signal }) {
     }
     const lines = (rest + value).split('\n');
     rest = lines.pop();
-    items = items.concat(lines.filter(Boolean).map(line => JSON.parse(line, exactly)).filter(item => Boolean(item.failure) === failed));
+    items = items.concat(
+      lines
+        .filter(Boolean)
+        .map(line => JSON.parse(line, exactly))
+        .filter(item => Boolean(item.failure) === failed),
+    );
   }
   await reader.cancel();
   return items.slice(0, most);
 }
 
 /** Failures have the same reason if they differ only in addresses and numbers. A status of HTTP does make a difference. */
-const reasonOf = ({ failure }) => failure.code + String(failure.detail)
-  .replace(/https?:\S+/g, '').replace(/((?:status|HTTP|answered) \d{3})|\d+/g, '$1');
+const reasonOf = ({ failure }) =>
+  failure.code +
+  String(failure.detail)
+    .replace(/https?:\S+/g, '')
+    .replace(/((?:status|HTTP|answered) \d{3})|\d+/g, '$1');
 
 function failures(path, lines) {
   const reasons = [...Map.groupBy(lines, reasonOf)].sort(([, one], [, other]) => other.length - one.length);
-  return lines.length > 0 && [
-    section('Failures by reason', () => getBlob(path, { failed: true }), 'failures.ndjson'),
-    reasons.slice(0, MAX_REASONS).map(([reason, all]) => h('details', { class: 'reason', 'data-key': reason },
-      // The last line of a stack trace has its cause.
-      h('summary', null, h('strong', null, `${count(all.length)} × `), String(all[0].failure.detail).trim().split('\n').at(-1)),
-      h('ul', null, all.slice(0, MAX_EXAMPLES).map(line =>
-        h('li', null, h('span', { class: 'quiet' }, `Item ${line.item}: `), errorText(String(line.failure.detail)))),
-      all.length > MAX_EXAMPLES && h('li', null, `and ${count(all.length - MAX_EXAMPLES)} more`)))),
-    reasons.length > MAX_REASONS && h('p', { class: 'quiet' }, `The download has ${plural(reasons.length - MAX_REASONS, 'more reason')}.`),
-  ];
+  return (
+    lines.length > 0 && [
+      section('Failures by reason', () => getBlob(path, { failed: true }), 'failures.ndjson'),
+      reasons.slice(0, MAX_REASONS).map(([reason, all]) =>
+        h(
+          'details',
+          { class: 'reason', 'data-key': reason },
+          // The last line of a stack trace has its cause.
+          h('summary', null, h('strong', null, `${count(all.length)} × `), String(all[0].failure.detail).trim().split('\n').at(-1)),
+          h(
+            'ul',
+            null,
+            all
+              .slice(0, MAX_EXAMPLES)
+              .map(line => h('li', null, h('span', { class: 'quiet' }, `Item ${line.item}: `), errorText(String(line.failure.detail)))),
+            all.length > MAX_EXAMPLES && h('li', null, `and ${count(all.length - MAX_EXAMPLES)} more`),
+          ),
+        ),
+      ),
+      reasons.length > MAX_REASONS &&
+        h('p', { class: 'quiet' }, `The download has ${plural(reasons.length - MAX_REASONS, 'more reason')}.`),
+    ]
+  );
 }
 
 function results(path, lines) {
   const records = lines.sort((one, other) => one.item - other.item).map(columns);
-  return lines.length > 0 && [
-    section('Results', () => getBlob(path), 'results.ndjson'),
-    lines.length === MAX_RESULTS && h('p', { class: 'quiet' }, `These are the first ${MAX_RESULTS}. The download has all.`),
-    h('div', { class: 'result items', tabindex: 0, role: 'group', 'aria-label': 'Results' },
-      table(recordRows(records).map((cells, place) => [place ? String(lines[place - 1].item) : 'Item', ...cells]), text => h('span', { title: text }, text))),
-  ];
+  return (
+    lines.length > 0 && [
+      section('Results', () => getBlob(path), 'results.ndjson'),
+      lines.length === MAX_RESULTS && h('p', { class: 'quiet' }, `These are the first ${MAX_RESULTS}. The download has all.`),
+      h(
+        'div',
+        { class: 'result items', tabindex: 0, role: 'group', 'aria-label': 'Results' },
+        table(
+          recordRows(records).map((cells, place) => [place ? String(lines[place - 1].item) : 'Item', ...cells]),
+          text => h('span', { title: text }, text),
+        ),
+      ),
+    ]
+  );
 }
 
 function columns({ result, mediaType, base64, job }) {

@@ -17,8 +17,12 @@ export function showChildren(element, job, signal) {
   const parent = job.id;
   let shownFailures = 0;
   element.hidden = false;
-  element.append(h('div', { class: 'heading' }, h('h2', null, 'Children'), h('a', { href: link('jobs', { parent }) }, 'All children')),
-    counts, failures, timeline);
+  element.append(
+    h('div', { class: 'heading' }, h('h2', null, 'Children'), h('a', { href: link('jobs', { parent }) }, 'All children')),
+    counts,
+    failures,
+    timeline,
+  );
   showChildTimeline(timeline, parent, () => isOpen(job), signal);
   // No worker has split a batch: the client has listed the children, and wants the result of each.
   if (!job.attempts.length) {
@@ -33,28 +37,60 @@ export function showChildren(element, job, signal) {
     const hasStepFailed = Boolean(lastStep) && job.status === 'FAILED';
     // Joining the results is one more step, so only a parent that has succeeded has a bar that is all green.
     const steps = total + Number(isOpen(job) || (succeeded === total && job.status !== 'SUCCEEDED') || hasStepFailed);
-    render(counts, Object.entries(codeVersions).map(mixedVersions),
+    render(
+      counts,
+      Object.entries(codeVersions).map(mixedVersions),
       total > 0 && progress({ items: steps, succeeded, failed: failed + Number(hasStepFailed), running }),
-      h('p', null, total ? `${count(succeeded)} of ${count(total)} succeeded` : isOpen(job) && !lastStep ? 'The children are being made' : 'It has no children',
+      h(
+        'p',
+        null,
+        total
+          ? `${count(succeeded)} of ${count(total)} succeeded`
+          : isOpen(job) && !lastStep
+            ? 'The children are being made'
+            : 'It has no children',
         Object.entries(numbers).map(([name, number]) => number > 0 && `, ${count(number)} ${name}`),
-        lastStep && [' · ', h('a', { href: link('jobs/' + lastStep) }, 'Last step'), hasStepFailed && h('span', { class: 'danger' }, ' failed')]));
+        lastStep && [
+          ' · ',
+          h('a', { href: link('jobs/' + lastStep) }, 'Last step'),
+          hasStepFailed && h('span', { class: 'danger' }, ' failed'),
+        ],
+      ),
+    );
     if (failed !== shownFailures) {
       const { items, nextCursor } = await get('jobs', { parent, status: DEAD, limit: MAX_FAILED }, signal);
       shownFailures = failed;
-      render(failures,
-        items.length > 0 && [jobHeads(), h('ul', { class: 'rows short' }, items.map(child => h('li', { 'data-key': child.id }, jobRow(child))))],
-        nextCursor && h('p', null, h('a', { href: link('jobs', { parent, status: DEAD }) }, 'All failed children')));
+      render(
+        failures,
+        items.length > 0 && [
+          jobHeads(),
+          h(
+            'ul',
+            { class: 'rows short' },
+            items.map(child => h('li', { 'data-key': child.id }, jobRow(child))),
+          ),
+        ],
+        nextCursor && h('p', null, h('a', { href: link('jobs', { parent, status: DEAD }) }, 'All failed children')),
+      );
     }
   };
 }
 
 function mixedVersions([type, numbers]) {
   const versions = Object.entries(numbers).map(([version, number]) => `${version} (${plural(number, 'job')})`);
-  return versions.length > 1 && h('p', { class: 'note warn' }, `The children of the type ${type} ran with different code: ${versions.join(', ')}.`);
+  return (
+    versions.length > 1 &&
+    h('p', { class: 'note warn' }, `The children of the type ${type} ran with different code: ${versions.join(', ')}.`)
+  );
 }
 
 function progress({ items, succeeded, failed, running }) {
-  const part = (tone, size) => h('i', { 'data-tone': tone, style: { width: `${100 * size / items}%` } });
-  return h('span', { class: 'tally', role: 'progressbar', 'aria-label': 'Items that ended', 'aria-valuenow': succeeded + failed, 'aria-valuemax': items },
-    part('good', succeeded), part('bad', failed), part('now', running));
+  const part = (tone, size) => h('i', { 'data-tone': tone, style: { width: `${(100 * size) / items}%` } });
+  return h(
+    'span',
+    { class: 'tally', role: 'progressbar', 'aria-label': 'Items that ended', 'aria-valuenow': succeeded + failed, 'aria-valuemax': items },
+    part('good', succeeded),
+    part('bad', failed),
+    part('now', running),
+  );
 }

@@ -13,11 +13,23 @@ const MAX_READ = 2000000;
 const MAX_SHOWN = 50000;
 
 const STREAMS = ['text/event-stream', 'application/x-ndjson', 'application/jsonl'];
-const SEPARATORS = new Map([['text/csv', ','], ['text/tab-separated-values', '\t']]);
-const SUFFIXES = new Map(Object.entries({
-  'application/json': '.json', 'application/x-ndjson': '.jsonl', 'text/plain': '.txt', 'text/html': '.html',
-  'text/markdown': '.md', 'text/csv': '.csv', 'image/png': '.png', 'image/jpeg': '.jpg', 'application/pdf': '.pdf',
-}));
+const SEPARATORS = new Map([
+  ['text/csv', ','],
+  ['text/tab-separated-values', '\t'],
+]);
+const SUFFIXES = new Map(
+  Object.entries({
+    'application/json': '.json',
+    'application/x-ndjson': '.jsonl',
+    'text/plain': '.txt',
+    'text/html': '.html',
+    'text/markdown': '.md',
+    'text/csv': '.csv',
+    'image/png': '.png',
+    'image/jpeg': '.jpg',
+    'application/pdf': '.pdf',
+  }),
+);
 
 const suffix = mediaType => SUFFIXES.get(essence(mediaType)) ?? '';
 
@@ -35,11 +47,14 @@ const hasFiles = mediaType => essence(mediaType) === 'application/vnd.grapevine.
 export async function readStored(id, part, signal, most = MAX_READ) {
   const job = 'jobs/' + encodeURIComponent(id);
   const path = `${job}/${part}`;
-  const stored = { id, part, path, ...await getBeginning(path, signal, most) };
-  const value = isJson(stored.mediaType) && !stored.name && (stored.size <= most || hasFiles(stored.mediaType)) ? parsed(stored.text) : undefined;
+  const stored = { id, part, path, ...(await getBeginning(path, signal, most)) };
+  const value =
+    isJson(stored.mediaType) && !stored.name && (stored.size <= most || hasFiles(stored.mediaType)) ? parsed(stored.text) : undefined;
   if (hasFiles(stored.mediaType) && Array.isArray(value?.files)) {
-    const files = JSON.parse(stored.text).files.map(file =>
-      ({ ...file, path: `${job}/files/${encodeURIComponent(file.digest)}?name=${encodeURIComponent(file.name)}` }));
+    const files = JSON.parse(stored.text).files.map(file => ({
+      ...file,
+      path: `${job}/files/${encodeURIComponent(file.digest)}?name=${encodeURIComponent(file.name)}`,
+    }));
     return { ...stored, mediaType: value.mediaType, text: JSON.stringify(value.json), files };
   }
   return { ...stored, json: value === undefined ? undefined : stored.text };
@@ -56,7 +71,10 @@ export async function preview(stored, signal) {
     return h('p', { class: 'quiet' }, `The ${part} is empty.`);
   }
   return [
-    isText(mediaType) && [content(text, mediaType, part === 'payload'), size > MAX_READ && h('p', { class: 'quiet' }, 'This is a preview.')],
+    isText(mediaType) && [
+      content(text, mediaType, part === 'payload'),
+      size > MAX_READ && h('p', { class: 'quiet' }, 'This is a preview.'),
+    ],
     await fileView({ ...stored, saveAs: name ?? `${part}-${id}${suffix(mediaType)}` }, signal),
   ];
 }
@@ -101,7 +119,12 @@ function viewsOf(text, mediaType) {
 const piecesOf = text => (text.match(/(?<=^(?:data: ?)?)\{.*/gm) ?? []).map(parsed).filter(Boolean);
 
 function beginning(text, draw) {
-  return h('div', null, text.length > MAX_SHOWN && h('p', { class: 'quiet' }, 'Only the beginning is shown.'), draw(text.slice(0, MAX_SHOWN)));
+  return h(
+    'div',
+    null,
+    text.length > MAX_SHOWN && h('p', { class: 'quiet' }, 'Only the beginning is shown.'),
+    draw(text.slice(0, MAX_SHOWN)),
+  );
 }
 
 /** Undefined if the text is not JSON. Numbers become the text that they were written as, so that long ones stay exact. */

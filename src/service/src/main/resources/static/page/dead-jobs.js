@@ -15,22 +15,47 @@ const MAX_GROUPS = 10;
  * @param change gets "retry" or "delete", and the filter of a group; false if the groups have no buttons
  */
 export function deadGroups(jobs, filters, isPartial, change) {
-  const groups = [...Map.groupBy(jobs.filter(job => job.error && !job.retriedBy), job => `${job.type}: ${job.error}`)]
-    .sort(([, one], [, other]) => other.length - one.length);
+  const groups = [
+    ...Map.groupBy(
+      jobs.filter(job => job.error && !job.retriedBy),
+      job => `${job.type}: ${job.error}`,
+    ),
+  ].sort(([, one], [, other]) => other.length - one.length);
   const row = ([key, group]) => {
     const [{ type, error }] = group;
     const amount = isPartial ? 'all' : plural(group.length, 'job');
-    const remove = () => confirm(`Delete the dead ${type} jobs with this error, and their payloads and logs?\n\n${error}`)
-      && change('delete', { type, error, retried: false });
-    return h('li', { class: 'reason', 'data-key': key },
-      h('a', { href: link('jobs', { ...filters, type, error }) }, h('strong', null, `${count(group.length)}${isPartial ? '+' : ''} ×`), ' ', key),
-      change && h('span', { class: 'actions' },
-        action(`Retry ${amount}`, () => change('retry', { type, error }), { class: 'button quiet' }),
-        action(`Delete ${amount}`, remove, { class: 'button quiet danger' })));
+    const remove = () =>
+      confirm(`Delete the dead ${type} jobs with this error, and their payloads and logs?\n\n${error}`) &&
+      change('delete', { type, error, retried: false });
+    return h(
+      'li',
+      { class: 'reason', 'data-key': key },
+      h(
+        'a',
+        { href: link('jobs', { ...filters, type, error }) },
+        h('strong', null, `${count(group.length)}${isPartial ? '+' : ''} ×`),
+        ' ',
+        key,
+      ),
+      change &&
+        h(
+          'span',
+          { class: 'actions' },
+          action(`Retry ${amount}`, () => change('retry', { type, error }), { class: 'button quiet' }),
+          action(`Delete ${amount}`, remove, { class: 'button quiet danger' }),
+        ),
+    );
   };
-  return groups.length > 0 && h('ul', { class: 'groups', 'aria-label': 'Dead jobs by their error' },
-    groups.slice(0, MAX_GROUPS).map(row),
-    groups.length > MAX_GROUPS && h('li', { class: 'hint' }, `Search to narrow down ${plural(groups.length - MAX_GROUPS, 'other error')}.`));
+  return (
+    groups.length > 0 &&
+    h(
+      'ul',
+      { class: 'groups', 'aria-label': 'Dead jobs by their error' },
+      groups.slice(0, MAX_GROUPS).map(row),
+      groups.length > MAX_GROUPS &&
+        h('li', { class: 'hint' }, `Search to narrow down ${plural(groups.length - MAX_GROUPS, 'other error')}.`),
+    )
+  );
 }
 
 /** Retries or deletes the jobs of a filter, page by page, and resolves to a report. */
@@ -44,6 +69,8 @@ export async function changeAll(verb, filter) {
     skipped.push(...page.skipped);
     cursor = page.nextCursor;
   } while (cursor);
-  return `${verb === 'retry' ? 'Retried' : 'Deleted'} ${plural(changed, 'job')}.`
-    + (skipped.length ? ` Skipped ${count(skipped.length)}: ${skipped[0].detail}` : '');
+  return (
+    `${verb === 'retry' ? 'Retried' : 'Deleted'} ${plural(changed, 'job')}.` +
+    (skipped.length ? ` Skipped ${count(skipped.length)}: ${skipped[0].detail}` : '')
+  );
 }

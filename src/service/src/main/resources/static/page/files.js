@@ -22,26 +22,51 @@ export const essence = mediaType => (mediaType ?? '').split(';')[0].trim().toLow
 /** The files from an index on. A long list has a button for the next ones. */
 export async function fileList(files, signal, from = 0) {
   const left = files.length - from - PAGE;
-  const more = left > 0 && action(`Show more (${plural(left, 'file')} left)`,
-    async () => more.replaceWith(await fileList(files, signal, from + PAGE)), { class: 'link' });
-  return h('div', null, await Promise.all(files.slice(from, from + PAGE).map((file, index) => fileView(file, signal, from + index < MAX_PREVIEWS))), more);
+  const more =
+    left > 0 &&
+    action(`Show more (${plural(left, 'file')} left)`, async () => more.replaceWith(await fileList(files, signal, from + PAGE)), {
+      class: 'link',
+    });
+  return h(
+    'div',
+    null,
+    await Promise.all(files.slice(from, from + PAGE).map((file, index) => fileView(file, signal, from + index < MAX_PREVIEWS))),
+    more,
+  );
 }
 
 /** One file. Content without a name has only a name to "saveAs". */
 export async function fileView(file, signal, isEager = true) {
   const { name, saveAs = name, path, size, gone } = file;
   const type = essence(file.mediaType);
-  const hasPreview = !gone && size > 0 && (PICTURE.test(type) ? size <= LARGE : PLAYABLE.test(type) && (size <= LARGE || Boolean(plainLink(path))));
+  const hasPreview =
+    !gone && size > 0 && (PICTURE.test(type) ? size <= LARGE : PLAYABLE.test(type) && (size <= LARGE || Boolean(plainLink(path))));
   const draw = () => (PICTURE.test(type) ? picture : player)(path, type, saveAs, signal);
-  const shown = hasPreview && isEager && size <= SMALL && await draw().catch(() => false);
-  const button = hasPreview && !shown && action('Preview', async () => {
-    view.append(await draw());
-    button.remove();
-  }, { class: 'link' });
-  const view = h('div', { class: 'file' },
-    h('p', { class: 'actions' }, name && h('span', { class: 'type', title: file.place }, name), h('span', { class: 'quiet' }, `${bytes(size)}, ${type}`),
-      gone ? h('span', { class: 'danger' }, 'This file is no longer stored.') : download(saveAs, path, size), button),
-    shown);
+  const shown = hasPreview && isEager && size <= SMALL && (await draw().catch(() => false));
+  const button =
+    hasPreview &&
+    !shown &&
+    action(
+      'Preview',
+      async () => {
+        view.append(await draw());
+        button.remove();
+      },
+      { class: 'link' },
+    );
+  const view = h(
+    'div',
+    { class: 'file' },
+    h(
+      'p',
+      { class: 'actions' },
+      name && h('span', { class: 'type', title: file.place }, name),
+      h('span', { class: 'quiet' }, `${bytes(size)}, ${type}`),
+      gone ? h('span', { class: 'danger' }, 'This file is no longer stored.') : download(saveAs, path, size),
+      button,
+    ),
+    shown,
+  );
   return view;
 }
 
@@ -73,21 +98,31 @@ function download(name, path, size) {
   if (size <= LARGE || !window.showSaveFilePicker) {
     return downloadButton(name, () => getBlob(path));
   }
-  return action('Download', async () => {
-    const target = await window.showSaveFilePicker({ suggestedName: name }).catch(failure => (failure.name === 'AbortError' ? null : Promise.reject(failure)));
-    if (target) {
-      const response = await send('GET', path, { headers: { Accept: '*/*' } });
-      await response.body.pipeTo(await target.createWritable());
-    }
-  }, { class: 'link' });
+  return action(
+    'Download',
+    async () => {
+      const target = await window
+        .showSaveFilePicker({ suggestedName: name })
+        .catch(failure => (failure.name === 'AbortError' ? null : Promise.reject(failure)));
+      if (target) {
+        const response = await send('GET', path, { headers: { Accept: '*/*' } });
+        await response.body.pipeTo(await target.createWritable());
+      }
+    },
+    { class: 'link' },
+  );
 }
 
 /** A button that saves the blob which a function gives. */
 export function downloadButton(name, read) {
-  return action('Download', async () => {
-    const anchor = h('a', { download: name });
-    anchor.href = URL.createObjectURL(new Blob([await read()], { type: 'application/octet-stream' }));
-    anchor.click();
-    URL.revokeObjectURL(anchor.href);
-  }, { class: 'link' });
+  return action(
+    'Download',
+    async () => {
+      const anchor = h('a', { download: name });
+      anchor.href = URL.createObjectURL(new Blob([await read()], { type: 'application/octet-stream' }));
+      anchor.click();
+      URL.revokeObjectURL(anchor.href);
+    },
+    { class: 'link' },
+  );
 }

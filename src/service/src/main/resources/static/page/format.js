@@ -31,7 +31,11 @@ export function span(time) {
 /** The time since or until a moment, roughly: 12 s, 3 min. */
 export function elapsed(time) {
   const seconds = Math.abs(now() - Date.parse(time)) / 1000;
-  const [size, unit] = [[86400, 'd'], [3600, 'h'], [60, 'min']].find(([least]) => seconds >= least) ?? [1, 's'];
+  const [size, unit] = [
+    [86400, 'd'],
+    [3600, 'h'],
+    [60, 'min'],
+  ].find(([least]) => seconds >= least) ?? [1, 's'];
   return `${Math.round(seconds / size)} ${unit}`;
 }
 
@@ -86,7 +90,8 @@ export const knownNames = new Map();
 export const peerName = (name, id) => name || knownNames.get(id) || (id ? 'unnamed machine' : '');
 
 /** Makes JSON.parse keep the digits of long numbers, in browsers that tell them. */
-export const exactly = (_, value, context) => (typeof value === 'number' && context?.source.length > 15 ? JSON.rawJSON(context.source) : value);
+export const exactly = (_, value, context) =>
+  typeof value === 'number' && context?.source.length > 15 ? JSON.rawJSON(context.source) : value;
 
 /**
  * JSON with line breaks. The tokens stay as they are: parsing would change numbers that are longer than the browser's.

@@ -14,7 +14,11 @@ import { showRecentWork } from './task-sources.js';
 
 const MAX_RUNNING = 100;
 /** The jobs that the headline counts besides the running ones, each with its filter. */
-const COUNTED = [['waiting', { status: WAITING }], ['scheduled', { status: 'SCHEDULED' }], ['dead', { status: DEAD, retried: 'false' }]];
+const COUNTED = [
+  ['waiting', { status: WAITING }],
+  ['scheduled', { status: 'SCHEDULED' }],
+  ['dead', { status: DEAD, retried: 'false' }],
+];
 const LATEST = 6;
 const SHOWN_PER_MACHINE = 3;
 const MAX_TYPES = 8;
@@ -30,9 +34,14 @@ let examined = { at: 0, findings: [] };
 
 export async function show({ element, parameters, signal, may }) {
   const parts = Object.fromEntries(['findings', 'figures', 'machines', 'timeline', 'activity', 'latest'].map(name => [name, h('div')]));
-  render(element, heading('Machines',
-    may('admin') && h('a', { class: 'button quiet', href: link('add') }, 'Add a machine'),
-    may('submit') && h('a', { class: 'button', href: link('new') }, 'New job')));
+  render(
+    element,
+    heading(
+      'Machines',
+      may('admin') && h('a', { class: 'button quiet', href: link('add') }, 'Add a machine'),
+      may('submit') && h('a', { class: 'button', href: link('new') }, 'New job'),
+    ),
+  );
   element.append(...Object.values(parts));
 
   const seen = { running: [], latest: [], totals: null, counted: null };
@@ -41,34 +50,48 @@ export async function show({ element, parameters, signal, may }) {
     render(parts.machines, machines(seen, may));
     render(parts.latest, seen.isRead && latest(seen.latest, may));
   };
-  const readJobs = paced(async () => {
-    try {
-      const [running, all] = await Promise.all([
-        get('jobs', { status: 'RUNNING', limit: MAX_RUNNING }, signal), get('jobs', { limit: LATEST }, signal)]);
-      Object.assign(seen, { running: running.items, latest: all.items, isRead: true });
-      draw();
-    } catch {
-      // The stream says when the peer is back.
-    }
-  }, 500, signal);
-  const readTotals = paced(async () => {
-    try {
-      const [totals, ...pages] = await Promise.all([
-        get('outcomes/totals', { by: 'worker', limit: 1000 }, signal),
-        ...COUNTED.map(([, filter]) => get('jobs', { ...filter, limit: MAX_RUNNING }, signal))]);
-      Object.assign(seen, { totals: totals.items, counted: pages.map(page => page.items.length) });
-      draw();
-    } catch {
-      // As above.
-    }
-  }, 3000, signal);
+  const readJobs = paced(
+    async () => {
+      try {
+        const [running, all] = await Promise.all([
+          get('jobs', { status: 'RUNNING', limit: MAX_RUNNING }, signal),
+          get('jobs', { limit: LATEST }, signal),
+        ]);
+        Object.assign(seen, { running: running.items, latest: all.items, isRead: true });
+        draw();
+      } catch {
+        // The stream says when the peer is back.
+      }
+    },
+    500,
+    signal,
+  );
+  const readTotals = paced(
+    async () => {
+      try {
+        const [totals, ...pages] = await Promise.all([
+          get('outcomes/totals', { by: 'worker', limit: 1000 }, signal),
+          ...COUNTED.map(([, filter]) => get('jobs', { ...filter, limit: MAX_RUNNING }, signal)),
+        ]);
+        Object.assign(seen, { totals: totals.items, counted: pages.map(page => page.items.length) });
+        draw();
+      } catch {
+        // As above.
+      }
+    },
+    3000,
+    signal,
+  );
   // An examination takes seconds and dials other machines.
   const examine = async () => {
     const isInOrder = examined.findings.every(one => !TONES[one.severity]);
     const pause = isInOrder ? EXAMINATION_PAUSE : REEXAMINATION_PAUSE;
     if (now() - examined.at >= pause) {
       examined = { at: now(), findings: examined.findings };
-      examined.findings = await get('doctor').then(answer => answer.findings, () => []);
+      examined.findings = await get('doctor').then(
+        answer => answer.findings,
+        () => [],
+      );
     }
     render(parts.findings, findings(examined.findings));
   };
@@ -93,22 +116,39 @@ const TONES = { ERROR: 'bad', WARNING: 'warn' };
 /** Only what needs attention. grapevine doctor also has hints about what is in order. */
 function findings(all) {
   const shown = all.filter(one => one.advice && TONES[one.severity]);
-  return shown.length > 0 && h('ul', { class: 'findings', 'aria-label': 'Findings' }, shown.map(one =>
-    h('li', { class: `note ${TONES[one.severity]}` },
-      h('strong', null, one.subject), ' ', one.message, h('span', { class: 'advice' }, one.advice))));
+  return (
+    shown.length > 0 &&
+    h(
+      'ul',
+      { class: 'findings', 'aria-label': 'Findings' },
+      shown.map(one =>
+        h(
+          'li',
+          { class: `note ${TONES[one.severity]}` },
+          h('strong', null, one.subject),
+          ' ',
+          one.message,
+          h('span', { class: 'advice' }, one.advice),
+        ),
+      ),
+    )
+  );
 }
 
 function figures({ running, totals, counted, isRead }) {
   const done = (totals ?? []).reduce((sum, total) => sum + total.jobs, 0);
   const time = (totals ?? []).reduce((sum, total) => sum + milliseconds(total.runTime), 0);
-  return h('ul', { class: 'figures' },
+  return h(
+    'ul',
+    { class: 'figures' },
     figure(isRead && atMost(running.length), 'running jobs', link('jobs', { status: 'RUNNING' })),
     COUNTED.map(([text, filter], place) => figure(counted && atMost(counted[place]), text, link('jobs', filter))),
     // A peer that is only a worker receives no outcomes, so a zero would be wrong there.
     done > 0 && [
       figure(count(done), 'jobs done in the network', link('outcomes', { status: 'SUCCEEDED' })),
       figure(span(time), 'of work', link('outcomes')),
-    ]);
+    ],
+  );
 }
 
 const atMost = number => (number < MAX_RUNNING ? count(number) : `${MAX_RUNNING}+`);
@@ -124,49 +164,104 @@ function machines(seen, may) {
   }
   return [
     mixedVersions(all),
-    h('ul', { class: 'machines', 'aria-label': 'Machines' }, all.map(one => card(one, seen, may)), network.off.slice(0, MAX_OFF).map(offCard)),
-    all.every(one => one.self) && !network.off.length && h('div', { class: 'empty' },
-      h('p', null, 'This is the only machine. Add others, and each job goes to a free one.'),
-      may('admin') && h('a', { class: 'button', href: link('add') }, 'Add a machine')),
+    h(
+      'ul',
+      { class: 'machines', 'aria-label': 'Machines' },
+      all.map(one => card(one, seen, may)),
+      network.off.slice(0, MAX_OFF).map(offCard),
+    ),
+    all.every(one => one.self) &&
+      !network.off.length &&
+      h(
+        'div',
+        { class: 'empty' },
+        h('p', null, 'This is the only machine. Add others, and each job goes to a free one.'),
+        may('admin') && h('a', { class: 'button', href: link('add') }, 'Add a machine'),
+      ),
   ];
 }
 
 /** Warns of the work types whose workers run different code. Types with the same workers share one warning. */
 function mixedVersions(all) {
-  const versionsOf = type => [...Map.groupBy(all.filter(one => one.codeVersion && one.workTypes.includes(type)), one => one.codeVersion)]
-    .map(([version, workers]) => `${version} on ${workers.map(one => peerName(one.name, one.peerId)).join(', ')}`);
+  const versionsOf = type =>
+    [
+      ...Map.groupBy(
+        all.filter(one => one.codeVersion && one.workTypes.includes(type)),
+        one => one.codeVersion,
+      ),
+    ].map(([version, workers]) => `${version} on ${workers.map(one => peerName(one.name, one.peerId)).join(', ')}`);
   const mixed = network.typeNames().filter(type => versionsOf(type).length > 1);
   return [...Map.groupBy(mixed, type => versionsOf(type).join('; '))].map(([versions, types]) =>
-    h('p', { class: 'note warn' }, `The workers of ${types.join(', ')} run different code: ${versions}.`));
+    h('p', { class: 'note warn' }, `The workers of ${types.join(', ')} run different code: ${versions}.`),
+  );
 }
 
 function card(one, { running }, may) {
   // A parent that waits for its children occupies no machine. If a machine has more jobs than slots, the newest ones wait there.
   const jobs = running.filter(job => job.worker === one.peerId && !job.children).slice(-(one.load?.slots ?? 0));
-  return h('li', { class: 'card', 'data-key': one.peerId },
+  return h(
+    'li',
+    { class: 'card', 'data-key': one.peerId },
     h('h2', null, machine(one.peerId, one.name), one.self && h('span', { class: 'tag' }, 'this one')),
-    h('p', { class: 'hardware' }, hardware(one.attributes).map(([, text]) => text).filter(Boolean).join(' · ')),
+    h(
+      'p',
+      { class: 'hardware' },
+      hardware(one.attributes)
+        .map(([, text]) => text)
+        .filter(Boolean)
+        .join(' · '),
+    ),
     one.load ? load(one, jobs.length) : h('p', { class: 'quiet' }, 'Accepts jobs, does no work itself'),
-    one.workTypes.length > 0 && h('p', { class: 'types' }, one.workTypes.slice(0, MAX_TYPES).map(type => h('span', { class: 'label' }, type)),
-      one.workTypes.length > MAX_TYPES && h('span', { class: 'hint' }, `and ${one.workTypes.length - MAX_TYPES} more`)),
+    one.workTypes.length > 0 &&
+      h(
+        'p',
+        { class: 'types' },
+        one.workTypes.slice(0, MAX_TYPES).map(type => h('span', { class: 'label' }, type)),
+        one.workTypes.length > MAX_TYPES && h('span', { class: 'hint' }, `and ${one.workTypes.length - MAX_TYPES} more`),
+      ),
     one.codeVersion && h('p', { class: 'hint' }, `Code ${one.codeVersion}`),
     !one.self && one.reach && one.reach.way !== 'DIRECT' && h('p', { class: 'quiet', title: one.reach.detail }, reached(one.reach)),
     one.self && one.load && may('admin') && h('p', { class: 'hint' }, pauseButton(network.pauses.get(one.peerId))),
-    h('ul', { class: 'doing' },
-      jobs.slice(0, SHOWN_PER_MACHINE).map(job => h('li', null,
-        h('a', { href: link('jobs/' + job.id) }, jobName(job)), ' ', duration(job.attempts.at(-1)?.startedAt ?? job.submittedAt))),
-      jobs.length > SHOWN_PER_MACHINE && h('li', null,
-        h('a', { href: link('jobs', { status: 'RUNNING', worker: one.peerId }) }, `${count(jobs.length - SHOWN_PER_MACHINE)} more`))));
+    h(
+      'ul',
+      { class: 'doing' },
+      jobs
+        .slice(0, SHOWN_PER_MACHINE)
+        .map(job =>
+          h(
+            'li',
+            null,
+            h('a', { href: link('jobs/' + job.id) }, jobName(job)),
+            ' ',
+            duration(job.attempts.at(-1)?.startedAt ?? job.submittedAt),
+          ),
+        ),
+      jobs.length > SHOWN_PER_MACHINE &&
+        h(
+          'li',
+          null,
+          h('a', { href: link('jobs', { status: 'RUNNING', worker: one.peerId }) }, `${count(jobs.length - SHOWN_PER_MACHINE)} more`),
+        ),
+    ),
+  );
 }
 
 function pauseButton(isPaused) {
-  return action(isPaused ? 'End the pause' : `Pause for ${PAUSE_HOURS} hours`, async () => {
-    await (isPaused ? call('DELETE', 'pause') : call('PUT', 'pause', { parameters: { seconds: PAUSE_HOURS * 3600 } }));
-    await network.read();
-  }, { class: 'link' });
+  return action(
+    isPaused ? 'End the pause' : `Pause for ${PAUSE_HOURS} hours`,
+    async () => {
+      await (isPaused ? call('DELETE', 'pause') : call('PUT', 'pause', { parameters: { seconds: PAUSE_HOURS * 3600 } }));
+      await network.read();
+    },
+    { class: 'link' },
+  );
 }
 
-const SYSTEMS = [[/^linux/, 'Linux'], [/^mac/, 'macOS'], [/^windows/, 'Windows']];
+const SYSTEMS = [
+  [/^linux/, 'Linux'],
+  [/^mac/, 'macOS'],
+  [/^windows/, 'Windows'],
+];
 
 /** Processors, memory, GPUs and system as pairs of a name and a text. The text is empty for what was not announced. */
 export function hardware({ cpus, 'memory-mb': memory, gpus, 'gpu-model': model, os = '', arch }) {
@@ -181,14 +276,16 @@ export function hardware({ cpus, 'memory-mb': memory, gpus, 'gpu-model': model, 
 
 /** How a machine is reached, in a few words. */
 export function reached({ way, relay, relayName }) {
-  return way === 'RELAYED' ? ['Reached through ', machine(relay, relayName)]
-    : way === 'DIRECT' ? 'Reached directly' : 'Not reached';
+  return way === 'RELAYED' ? ['Reached through ', machine(relay, relayName)] : way === 'DIRECT' ? 'Reached directly' : 'Not reached';
 }
 
 function offCard(one) {
-  return h('li', { class: 'card off', 'data-key': one.peerId },
+  return h(
+    'li',
+    { class: 'card off', 'data-key': one.peerId },
     h('h2', null, machine(one.peerId, one.name)),
-    h('p', null, one.lastSeen ? `off for ${elapsed(one.lastSeen)}` : 'off'));
+    h('p', null, one.lastSeen ? `off for ${elapsed(one.lastSeen)}` : 'off'),
+  );
 }
 
 /**
@@ -209,7 +306,8 @@ export function load({ peerId, load: of, workTypes, reloadFailure, obstacles = {
   return [
     h('p', null, h('span', { class: 'status', 'data-status': running ? 'RUNNING' : 'QUEUED' }, state.filter(Boolean).join(', '))),
     reasons.length > 0 && h('p', { class: 'danger' }, `No ${Object.keys(obstacles).join(', ')} jobs: ${reasons.join('; ')}.`),
-    failing.length > 0 && h('p', { class: 'danger' }, `Keeps failing ${failing.map(({ type }) => type).join(', ')}, and gets only trial jobs.`),
+    failing.length > 0 &&
+      h('p', { class: 'danger' }, `Keeps failing ${failing.map(({ type }) => type).join(', ')}, and gets only trial jobs.`),
     reloadFailure && h('p', { class: 'danger' }, `A reload failed, so it runs older code: ${reloadFailure}`),
     h('p', { class: 'meters' }, meter('CPU', of.cpu), meter('Memory', of.memory)),
   ];
@@ -227,6 +325,10 @@ function latest(jobs, may) {
   return [
     h('div', { class: 'heading' }, h('h2', null, 'Latest jobs'), h('a', { href: link('jobs') }, 'All jobs')),
     jobHeads(),
-    h('ul', { class: 'rows short' }, jobs.map(job => h('li', { 'data-key': job.id }, jobRow(job)))),
+    h(
+      'ul',
+      { class: 'rows short' },
+      jobs.map(job => h('li', { 'data-key': job.id }, jobRow(job))),
+    ),
   ];
 }

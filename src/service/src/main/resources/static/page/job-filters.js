@@ -8,7 +8,13 @@ import { replace } from './router.js';
 const TYPING_PAUSE = 300;
 
 /** In minutes. */
-const PERIODS = [['15', 'last 15 minutes'], ['60', 'last hour'], ['1440', 'last 24 hours'], ['10080', 'last 7 days'], ['range', 'from … to …']];
+const PERIODS = [
+  ['15', 'last 15 minutes'],
+  ['60', 'last hour'],
+  ['1440', 'last 24 hours'],
+  ['10080', 'last 7 days'],
+  ['range', 'from … to …'],
+];
 
 /** The parameters of the call for the filters in the address. */
 export function queryOf({ period, from, to, ...others }) {
@@ -22,8 +28,12 @@ export function searchField(value, change) {
     clearTimeout(timer);
     timer = setTimeout(() => target.isConnected && change(target.value.trim()), TYPING_PAUSE);
   };
-  return h('div', { class: 'filter search' }, h('label', { for: 'search' }, 'Search'),
-    h('input', { id: 'search', type: 'search', placeholder: 'name, label, error', value, oninput }));
+  return h(
+    'div',
+    { class: 'filter search' },
+    h('label', { for: 'search' }, 'Search'),
+    h('input', { id: 'search', type: 'search', placeholder: 'name, label, error', value, oninput }),
+  );
 }
 
 export function timeFilter(filters) {
@@ -35,7 +45,13 @@ export function timeFilter(filters) {
   };
   return [
     choice('Time', filters.period, PERIODS, period => replace('jobs', { ...filters, period, from: '', to: '' })),
-    filters.period === 'range' && h('form', { class: 'actions range', onsubmit },
-      field('From', 'from'), field('To', 'to'), h('button', { class: 'button quiet' }, 'Apply')),
+    filters.period === 'range' &&
+      h(
+        'form',
+        { class: 'actions range', onsubmit },
+        field('From', 'from'),
+        field('To', 'to'),
+        h('button', { class: 'button quiet' }, 'Apply'),
+      ),
   ];
 }

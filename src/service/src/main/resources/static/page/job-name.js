@@ -20,14 +20,29 @@ const names = new Map();
 
 /** The number of a child, and the label "name", else the names of the files or a text of the payload; empty if there is none. */
 export function nameOf(job, stored) {
-  const text = job.labels?.name || job.part?.files.join(', ') || ((stored?.json || stored?.name || stored?.files) && describe(stored)) || names.get(job.id) || '';
+  const text =
+    job.labels?.name ||
+    job.part?.files.join(', ') ||
+    ((stored?.json || stored?.name || stored?.files) && describe(stored)) ||
+    names.get(job.id) ||
+    '';
   return (numberOf(job) + text).trim();
 }
 
 const numberOf = job => (job.part?.number > 0 ? `#${job.part.number} ` : '');
 
-const describe = ({ name, files, mediaType, text }) => name
-  ?? (files ? shortened(files.slice(0, MAX_LENGTH).map(file => file.name).join(', ')) : isJson(mediaType) ? excerpt(text) : '');
+const describe = ({ name, files, mediaType, text }) =>
+  name ??
+  (files
+    ? shortened(
+        files
+          .slice(0, MAX_LENGTH)
+          .map(file => file.name)
+          .join(', '),
+      )
+    : isJson(mediaType)
+      ? excerpt(text)
+      : '');
 
 const shortened = text => (text.length > MAX_LENGTH ? text.slice(0, MAX_LENGTH) + '…' : text);
 
@@ -37,7 +52,11 @@ export function jobName(job) {
   if (isUnread) {
     readSoon();
   }
-  return [job.type, ' ', h('span', { class: 'job-name', 'data-unread': isUnread && job.id, 'data-prefix': numberOf(job) }, nameOf(job) || job.id)];
+  return [
+    job.type,
+    ' ',
+    h('span', { class: 'job-name', 'data-unread': isUnread && job.id, 'data-prefix': numberOf(job) }, nameOf(job) || job.id),
+  ];
 }
 
 function excerpt(payload) {
@@ -49,18 +68,24 @@ function excerpt(payload) {
 
 let isReading = false;
 
-const readSoon = paced(async () => {
-  const unread = new Set([...document.querySelectorAll('[data-unread]')].map(one => one.dataset.unread));
-  if (unread.size && !isReading) {
-    isReading = true;
-    await Promise.all([...unread].slice(0, READ_AT_ONCE).map(read));
-    isReading = false;
-    readSoon();
-  }
-}, PAUSE, new AbortController().signal);
+const readSoon = paced(
+  async () => {
+    const unread = new Set([...document.querySelectorAll('[data-unread]')].map(one => one.dataset.unread));
+    if (unread.size && !isReading) {
+      isReading = true;
+      await Promise.all([...unread].slice(0, READ_AT_ONCE).map(read));
+      isReading = false;
+      readSoon();
+    }
+  },
+  PAUSE,
+  new AbortController().signal,
+);
 
 async function read(id) {
-  const name = await readStored(id, 'payload', null, BEGINNING).then(describe).catch(() => '');
+  const name = await readStored(id, 'payload', null, BEGINNING)
+    .then(describe)
+    .catch(() => '');
   names.set(id, name);
   if (names.size > MAX_REMEMBERED) {
     names.delete(names.keys().next().value);

@@ -10,7 +10,22 @@ import { jobName, nameOf } from './job-name.js';
 import { every, paced } from './updates.js';
 import { network } from './network.js';
 import {
-  action, age, copyable, dueAt, duration, facts, heading, isOpen, isRetriable, jobStatus, labels, machine, problem, startedAttempts, STATUS_TEXT, timesOf,
+  action,
+  age,
+  copyable,
+  dueAt,
+  duration,
+  facts,
+  heading,
+  isOpen,
+  isRetriable,
+  jobStatus,
+  labels,
+  machine,
+  problem,
+  startedAttempts,
+  STATUS_TEXT,
+  timesOf,
 } from './parts.js';
 import { curlButton, optionsOf, requestBody } from './request.js';
 import { link } from './router.js';
@@ -32,17 +47,27 @@ export async function show({ element, id, signal, may }) {
   const options = h('section', { class: 'options' });
   const drawAttempts = showAttempts(attempts, path, signal);
   const stream = new TaskStream(signal, { isOneJob: true });
-  const timeline = h('section', { class: 'history', hidden: true }, h('h2', null, 'Timeline'), stream.element,
-    h('details', null, h('summary', null, 'The six steps of the protocol'), story));
+  const timeline = h(
+    'section',
+    { class: 'history', hidden: true },
+    h('h2', null, 'Timeline'),
+    stream.element,
+    h('details', null, h('summary', null, 'The six steps of the protocol'), story),
+  );
   let job = null;
   let payload;
   let drawChildren;
   element.append(top, children, attempts, h('div', { class: 'columns' }, input, result), related, timeline, options);
 
   const draw = () => {
-    render(top,
-      heading([job.type, nameOf(job, payload)].filter(Boolean).join(': '), may('submit') && !job.outcomeOnly && buttons(job, path, readJob)),
-      summary(job));
+    render(
+      top,
+      heading(
+        [job.type, nameOf(job, payload)].filter(Boolean).join(': '),
+        may('submit') && !job.outcomeOnly && buttons(job, path, readJob),
+      ),
+      summary(job),
+    );
     drawAttempts(job);
     timeline.hidden = job.outcomeOnly;
     stream.show([...waitBars(job), ...attemptBars(job)], [], job.requester);
@@ -79,7 +104,10 @@ export async function show({ element, id, signal, may }) {
   async function readInput() {
     payload = await readStored(id, 'payload', signal);
     draw();
-    return [await preview(payload, signal), payload.json && curlButton(async () => requestBody(job.type, payload.json, await optionsOf(job)))];
+    return [
+      await preview(payload, signal),
+      payload.json && curlButton(async () => requestBody(job.type, payload.json, await optionsOf(job))),
+    ];
   }
 
   /** The job names the media type also if the download does not, as for an unknown charset. */
@@ -120,25 +148,45 @@ export async function show({ element, id, signal, may }) {
   }
 }
 
-const KINDS = ['SUBMITTED', 'RELEASED', 'DEFERRED', 'RESUMED', 'OFFER_ANNOUNCED', 'BID_RECEIVED', 'BID_REFUSED', 'AWARDED',
-  'ATTEMPT_STARTED', 'PAYLOAD_SENT', 'PROGRESS_REPORTED', 'CONTACT_CHANGED', 'ATTEMPT_ENDED', 'FAILED_OVER', 'RESULT_ACKNOWLEDGED',
-  'FANNED_OUT', 'OUTCOME_BROADCAST', 'CONCLUDED'];
+const KINDS = [
+  'SUBMITTED',
+  'RELEASED',
+  'DEFERRED',
+  'RESUMED',
+  'OFFER_ANNOUNCED',
+  'BID_RECEIVED',
+  'BID_REFUSED',
+  'AWARDED',
+  'ATTEMPT_STARTED',
+  'PAYLOAD_SENT',
+  'PROGRESS_REPORTED',
+  'CONTACT_CHANGED',
+  'ATTEMPT_ENDED',
+  'FAILED_OVER',
+  'RESULT_ACKNOWLEDGED',
+  'FANNED_OUT',
+  'OUTCOME_BROADCAST',
+  'CONCLUDED',
+];
 
 function buttons(job, path, changed) {
   const button = (text, style, act) => action(text, act, { class: style, 'data-key': text });
   return [
-    isRetriable(job) && button('Retry', 'button', async () => {
-      location.hash = link('jobs/' + (await call('POST', path + '/retry')).id);
-    }),
+    isRetriable(job) &&
+      button('Retry', 'button', async () => {
+        location.hash = link('jobs/' + (await call('POST', path + '/retry')).id);
+      }),
     dueAt(job) && button(job.retrying ? 'Retry now' : 'Run now', 'button', () => call('POST', path + '/run').then(changed)),
     h('a', { class: 'button quiet', href: link('new', { from: job.id }) }, 'Edit a copy'),
     isOpen(job) && button('Cancel', 'button quiet danger', () => call('POST', path + '/cancel').then(changed)),
-    !isOpen(job) && !job.parent && button('Delete', 'button quiet danger', async () => {
-      if (confirm(`Delete this job with its ${job.children ? 'children, ' : ''}payload, result and log?`)) {
-        await call('DELETE', path);
-        location.replace(link('jobs'));
-      }
-    }),
+    !isOpen(job) &&
+      !job.parent &&
+      button('Delete', 'button quiet danger', async () => {
+        if (confirm(`Delete this job with its ${job.children ? 'children, ' : ''}payload, result and log?`)) {
+          await call('DELETE', path);
+          location.replace(link('jobs'));
+        }
+      }),
   ];
 }
 
@@ -147,15 +195,30 @@ async function showRelated(element, job, signal) {
   const ids = [...new Set([job.payloadFrom, ...job.after, ...job.afterAny].filter(Boolean))];
   const [successors, ...predecessors] = await Promise.all([
     get('jobs', { after: job.id, limit: MAX_RELATED }, signal),
-    ...ids.map((id, place) => (place < MAX_RELATED ? get('jobs/' + id, {}, signal).catch(() => ({ id })) : { id }))]);
-  const entry = other => h('li', { 'data-key': other.id },
-    other.type ? [jobStatus(other), ' ', h('a', { class: 'type', href: link('jobs/' + other.id) }, jobName(other))] : jobLink(other.id),
-    h('span', { class: 'quiet' }, other.id === job.payloadFrom ? ' (its result is the input)' : job.afterAny.includes(other.id) && ' (it may fail)'));
+    ...ids.map((id, place) => (place < MAX_RELATED ? get('jobs/' + id, {}, signal).catch(() => ({ id })) : { id })),
+  ]);
+  const entry = other =>
+    h(
+      'li',
+      { 'data-key': other.id },
+      other.type ? [jobStatus(other), ' ', h('a', { class: 'type', href: link('jobs/' + other.id) }, jobName(other))] : jobLink(other.id),
+      h(
+        'span',
+        { class: 'quiet' },
+        other.id === job.payloadFrom ? ' (its result is the input)' : job.afterAny.includes(other.id) && ' (it may fail)',
+      ),
+    );
   const list = (title, jobs, more) => jobs.length > 0 && h('div', null, h('h2', null, title), h('ul', null, jobs.map(entry)), more);
   element.hidden = !ids.length && !successors.items.length;
-  render(element, h('div', { class: 'columns related' },
-    list('Before this job', predecessors),
-    list('After this job', successors.items, successors.nextCursor && h('a', { href: link('jobs', { after: job.id }) }, 'Show all'))));
+  render(
+    element,
+    h(
+      'div',
+      { class: 'columns related' },
+      list('Before this job', predecessors),
+      list('After this job', successors.items, successors.nextCursor && h('a', { href: link('jobs', { after: job.id }) }, 'Show all')),
+    ),
+  );
 }
 
 const jobLink = id => h('a', { href: link('jobs/' + id) }, h('code', null, id));
@@ -166,13 +229,17 @@ const isTemporary = failure => failure.status === 0 || failure.status >= 500;
 async function fillOnce(section, title, read) {
   if (section.hidden) {
     section.hidden = false;
-    render(section, h('h2', null, title), await read().catch(failure => {
-      if (isTemporary(failure)) {
-        section.hidden = true;
-        throw failure;
-      }
-      return h('p', { class: 'quiet' }, failure.message);
-    }));
+    render(
+      section,
+      h('h2', null, title),
+      await read().catch(failure => {
+        if (isTemporary(failure)) {
+          section.hidden = true;
+          throw failure;
+        }
+        return h('p', { class: 'quiet' }, failure.message);
+      }),
+    );
   }
 }
 
@@ -183,45 +250,76 @@ function summary(job) {
   // The job's error is only one line. The rest is shown with its attempt, or here if there is none.
   const error = startedAttempts(job).length || job.failure?.job ? job.error : job.failure?.detail;
   return [
-    h('p', { class: 'summary' }, jobStatus(job), due && [' ', age(due)],
+    h(
+      'p',
+      { class: 'summary' },
+      jobStatus(job),
+      due && [' ', age(due)],
       job.finishedAt && [' after ', duration(job.submittedAt, job.finishedAt), ', ', age(job.finishedAt)],
       !job.outcomeOnly && [waited && [' · waited ', waited], worked && [' · worked ', worked]],
       job.parent && [' · Child of ', jobLink(job.parent)],
       job.retryOf && [' · Retry of ', jobLink(job.retryOf)],
       job.retriedBy && [' · Retried by ', jobLink(job.retriedBy)],
-      labels(job.labels)),
+      labels(job.labels),
+    ),
     error && job.status !== 'RUNNING' && h('div', { class: 'note bad error' }, withNames(error, job)),
     job.failure?.job && failedPart(job.failure),
     job.status === 'FAILED' && !job.children && replayHint(job),
     job.waitsFor && !(job.retrying && due) && h('p', { class: 'note warn', role: 'status' }, job.waitsFor),
-    job.outcomeOnly && h('p', { class: 'note warn' }, machine(job.requester, job.requesterName),
-      ' accepted the job. Its submitter can see the details there. Only its outcome is known here.'),
+    job.outcomeOnly &&
+      h(
+        'p',
+        { class: 'note warn' },
+        machine(job.requester, job.requesterName),
+        ' accepted the job. Its submitter can see the details there. Only its outcome is known here.',
+      ),
   ];
 }
 
 /** The last line of the detail names the part and its machine. */
 function failedPart({ job, detail, stackTrace }) {
-  return h('div', { class: 'attempt' },
+  return h(
+    'div',
+    { class: 'attempt' },
     h('p', null, detail.split('\n').at(-1), ' ', h('a', { class: 'link', href: link('jobs/' + job) }, 'Open the failed part')),
-    stackTrace && traceView(stackTrace));
+    stackTrace && traceView(stackTrace),
+  );
 }
 
 /** Only a traceback proves that a job is a Python task. */
 function replayHint({ id, type, parent, attempts }) {
   const isPython = attempts.some(attempt => attempt.stackTrace?.includes('Traceback'));
-  return (isPython || parent) && h('div', null,
-    h('p', { class: 'hint' }, isPython ? 'Replay it' : 'If this is a Python task, replay it', ' on your machine with the same arguments and files, for example in a debugger:'),
-    copyable(`${type.replace(/[^\w.]/g, '_')}.replay("${id}")`));
+  return (
+    (isPython || parent) &&
+    h(
+      'div',
+      null,
+      h(
+        'p',
+        { class: 'hint' },
+        isPython ? 'Replay it' : 'If this is a Python task, replay it',
+        ' on your machine with the same arguments and files, for example in a debugger:',
+      ),
+      copyable(`${type.replace(/[^\w.]/g, '_')}.replay("${id}")`),
+    )
+  );
 }
 
 /** Texts of peers name workers by the end of their ids. */
 function withNames(text, job) {
-  return job.attempts.reduce((known, attempt) =>
-    (attempt.workerName ? known.replaceAll('…' + attempt.worker.slice(-6), attempt.workerName) : known), text);
+  return job.attempts.reduce(
+    (known, attempt) => (attempt.workerName ? known.replaceAll('…' + attempt.worker.slice(-6), attempt.workerName) : known),
+    text,
+  );
 }
 
 function callbackText({ callback, callbackStatus: { state, attempts, lastError } }) {
-  return [h('code', null, callback), ` ${words(state)}`, attempts > 1 ? ` after ${attempts} attempts` : '', lastError ? `. ${lastError}` : ''];
+  return [
+    h('code', null, callback),
+    ` ${words(state)}`,
+    attempts > 1 ? ` after ${attempts} attempts` : '',
+    lastError ? `. ${lastError}` : '',
+  ];
 }
 
 function settings(job) {

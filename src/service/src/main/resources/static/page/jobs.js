@@ -8,7 +8,21 @@ import { queryOf, searchField, timeFilter } from './job-filters.js';
 import { jobName } from './job-name.js';
 import { every, paced, updates } from './updates.js';
 import { network } from './network.js';
-import { action, age, choice, DEAD, dueAt, heading, jobStatus, problem, progressBar, STATUS_TEXT, STATUSES, timesOf, WAITING } from './parts.js';
+import {
+  action,
+  age,
+  choice,
+  DEAD,
+  dueAt,
+  heading,
+  jobStatus,
+  problem,
+  progressBar,
+  STATUS_TEXT,
+  STATUSES,
+  timesOf,
+  WAITING,
+} from './parts.js';
 import { COUNTS } from './queues.js';
 import { link, replace } from './router.js';
 import { Selection } from './selection.js';
@@ -22,7 +36,14 @@ const COUNTS_PAUSE = 3000;
 const STATUS_CHOICES = [[WAITING, 'Waiting for a worker'], [DEAD, 'Dead'], ...STATUSES.map(name => [name, STATUS_TEXT[name]])];
 
 /** The filters that only links set. */
-const REMOVABLE = [['label', 'Label'], ['submitter', 'Client'], ['concurrencyKey', 'Concurrency key'], ['error', 'Error'], ['after', 'After'], ['parent', 'Parent']];
+const REMOVABLE = [
+  ['label', 'Label'],
+  ['submitter', 'Client'],
+  ['concurrencyKey', 'Concurrency key'],
+  ['error', 'Error'],
+  ['after', 'After'],
+  ['parent', 'Parent'],
+];
 
 /** The links above the list. The peer does not count the retrying jobs, which are among the waiting and the scheduled ones. */
 const STATES = [[null, 'All', {}], ...COUNTS.toSpliced(-1, 0, [null, 'Retrying', { retrying: 'true' }])];
@@ -30,47 +51,68 @@ const STATES = [[null, 'All', {}], ...COUNTS.toSpliced(-1, 0, [null, 'Retrying',
 /** What was read for the latest filters, so that the way back leads to the same place in a long list. */
 let remembered = { filters: '', items: [], cursor: null };
 
-const HEADS = [['state', 'Status'], ['type', 'Job'], ['where', 'Machine'], ['took', 'Waited'], ['took', 'Worked'], ['when', 'Submitted']];
+const HEADS = [
+  ['state', 'Status'],
+  ['type', 'Job'],
+  ['where', 'Machine'],
+  ['took', 'Waited'],
+  ['took', 'Worked'],
+  ['when', 'Submitted'],
+];
 
 export const jobHeads = () =>
-  h('div', { class: 'row heads of-jobs', 'aria-hidden': 'true' }, HEADS.map(([name, title]) => h('span', { class: name }, title)));
+  h(
+    'div',
+    { class: 'row heads of-jobs', 'aria-hidden': 'true' },
+    HEADS.map(([name, title]) => h('span', { class: name }, title)),
+  );
 
 export function jobRow(job) {
   const { waited, worked } = timesOf(job);
   const due = dueAt(job);
   const tries = job.attempts.at(-1)?.number;
   const error = job.status === 'RUNNING' ? job.waitsFor : job.error;
-  const labels = Object.entries(job.labels).filter(([name]) => name !== 'name').map(pair => pair.join('='));
-  return h('a', { class: 'row job', href: link('jobs/' + job.id) },
+  const labels = Object.entries(job.labels)
+    .filter(([name]) => name !== 'name')
+    .map(pair => pair.join('='));
+  return h(
+    'a',
+    { class: 'row job', href: link('jobs/' + job.id) },
     h('span', { class: 'state', title: job.waitsFor }, jobStatus(job), due && [' ', age(due)]),
     h('span', { class: 'type' }, jobName(job)),
     h('span', { class: 'where' }, peerName(job.workerName, job.worker), tries > 1 && h('span', { class: 'tries' }, `${tries} attempts`)),
-    h('span', { class: 'notes', title: [error, ...labels].filter(Boolean).join('\n') },
+    h(
+      'span',
+      { class: 'notes', title: [error, ...labels].filter(Boolean).join('\n') },
       error && h('span', { class: job.status !== 'CANCELLED' && 'danger' }, error),
       job.children?.total > 0 && h('span', { class: 'label' }, `${count(job.children.succeeded)} of ${count(job.children.total)} children`),
       job.progress && h('span', null, progressBar(job.progress)),
-      labels.map(text => h('span', { class: 'label' }, text))),
+      labels.map(text => h('span', { class: 'label' }, text)),
+    ),
     h('span', { class: 'took' }, waited),
     h('span', { class: 'took' }, worked),
-    age(job.submittedAt));
+    age(job.submittedAt),
+  );
 }
 
 /** Whether a job that has changed belongs into a list with these filters. */
 function matches(job, filters) {
   const [name, ...value] = (filters.label ?? '').split('=');
-  return (!filters.status || filters.status.split(',').includes(job.status))
-    && (!filters.retried || String(Boolean(job.retriedBy)) === filters.retried)
-    && (!filters.retrying || String(job.retrying) === filters.retrying)
-    && (!filters.error || job.error === filters.error)
-    && (!filters.after || [job.payloadFrom, ...job.after, ...job.afterAny].includes(filters.after))
-    && (!filters.parent || job.parent === filters.parent)
-    && (!filters.type || job.type === filters.type)
-    && (!filters.submitter || job.submitter === filters.submitter)
-    && (!filters.concurrencyKey || job.concurrencyKey === filters.concurrencyKey)
-    && (!filters.worker || job.worker === filters.worker || job.workerName === filters.worker)
-    && (!filters.submittedAfter || new Date(job.submittedAt) > new Date(filters.submittedAfter))
-    && (!filters.submittedBefore || new Date(job.submittedAt) < new Date(filters.submittedBefore))
-    && (!filters.label || job.labels[name] === value.join('='));
+  return (
+    (!filters.status || filters.status.split(',').includes(job.status)) &&
+    (!filters.retried || String(Boolean(job.retriedBy)) === filters.retried) &&
+    (!filters.retrying || String(job.retrying) === filters.retrying) &&
+    (!filters.error || job.error === filters.error) &&
+    (!filters.after || [job.payloadFrom, ...job.after, ...job.afterAny].includes(filters.after)) &&
+    (!filters.parent || job.parent === filters.parent) &&
+    (!filters.type || job.type === filters.type) &&
+    (!filters.submitter || job.submitter === filters.submitter) &&
+    (!filters.concurrencyKey || job.concurrencyKey === filters.concurrencyKey) &&
+    (!filters.worker || job.worker === filters.worker || job.workerName === filters.worker) &&
+    (!filters.submittedAfter || new Date(job.submittedAt) > new Date(filters.submittedAfter)) &&
+    (!filters.submittedBefore || new Date(job.submittedAt) < new Date(filters.submittedBefore)) &&
+    (!filters.label || job.labels[name] === value.join('='))
+  );
 }
 
 export function show(view) {
@@ -93,32 +135,74 @@ export function show(view) {
   };
   const change = name => value => replace('jobs', { ...filters, [name]: value });
   const choices = h('div', { class: 'filters' });
-  const drawChoices = () => render(choices,
-    searchField(filters.search, search),
-    choice('Status', filters.status, STATUS_CHOICES, status => replace('jobs', { ...filters, status, retrying: '' })),
-    choice('Type', filters.type, network.typeChoices(filters.type), change('type')),
-    choice('Machine', filters.worker, network.workerChoices(filters.worker), change('worker')),
-    choice('Retried', filters.retried, [['false', 'no'], ['true', 'yes']], change('retried')),
-    timeFilter(filters),
-    REMOVABLE.map(([name, title]) => filters[name] && h('span', { class: 'filter' }, h('span', null, title),
-      h('a', { class: 'label removable', href: link('jobs', { ...filters, [name]: '' }), title: 'Remove this filter' }, filters[name]))));
+  const drawChoices = () =>
+    render(
+      choices,
+      searchField(filters.search, search),
+      choice('Status', filters.status, STATUS_CHOICES, status => replace('jobs', { ...filters, status, retrying: '' })),
+      choice('Type', filters.type, network.typeChoices(filters.type), change('type')),
+      choice('Machine', filters.worker, network.workerChoices(filters.worker), change('worker')),
+      choice(
+        'Retried',
+        filters.retried,
+        [
+          ['false', 'no'],
+          ['true', 'yes'],
+        ],
+        change('retried'),
+      ),
+      timeFilter(filters),
+      REMOVABLE.map(
+        ([name, title]) =>
+          filters[name] &&
+          h(
+            'span',
+            { class: 'filter' },
+            h('span', null, title),
+            h(
+              'a',
+              { class: 'label removable', href: link('jobs', { ...filters, [name]: '' }), title: 'Remove this filter' },
+              filters[name],
+            ),
+          ),
+      ),
+    );
   network.addEventListener('change', drawChoices, { signal });
   drawChoices();
-  render(view.element,
-    heading('Jobs', view.may('submit') && h('a', { class: 'button', href: link('new', { type: filters.type }) }, 'New job')));
+  render(
+    view.element,
+    heading('Jobs', view.may('submit') && h('a', { class: 'button', href: link('new', { type: filters.type }) }, 'New job')),
+  );
   view.element.append(states, choices, found);
   list(view.isReturn);
 }
 
 /** Links to the main states. The counts cover the whole store, so they need a list of all clients' jobs, filtered at most by type. */
 function showStates({ element, parameters: { status: chosen, retried, retrying, type, ...others }, signal, may }) {
-  const draw = queues => render(element, STATES.map(([name, title, filter]) => h('a', {
-    href: link('jobs', { ...others, type, ...filter }),
-    'aria-current': filter.status === chosen && filter.retried === retried && filter.retrying === retrying && 'true',
-  }, title, name && queues && [' ', h('strong', { title: 'Children are listed under their parent.' },
-    count(queues.reduce((sum, queue) => sum + queue[name], 0)))])));
-  const read = () => get('queues', {}, signal).then(
-    ({ items, nextCursor }) => draw(!nextCursor && items.filter(queue => !type || queue.type === type)), () => {});
+  const draw = queues =>
+    render(
+      element,
+      STATES.map(([name, title, filter]) =>
+        h(
+          'a',
+          {
+            href: link('jobs', { ...others, type, ...filter }),
+            'aria-current': filter.status === chosen && filter.retried === retried && filter.retrying === retrying && 'true',
+          },
+          title,
+          name &&
+            queues && [
+              ' ',
+              h('strong', { title: 'Children are listed under their parent.' }, count(queues.reduce((sum, queue) => sum + queue[name], 0))),
+            ],
+        ),
+      ),
+    );
+  const read = () =>
+    get('queues', {}, signal).then(
+      ({ items, nextCursor }) => draw(!nextCursor && items.filter(queue => !type || queue.type === type)),
+      () => {},
+    );
   draw(null);
   if (may('admin') && !Object.values(others).some(Boolean)) {
     every(COUNTS_PAUSE, signal, read);
@@ -162,17 +246,29 @@ function showList(view) {
     list.items = items;
     selection.draw();
     const isFiltered = Object.values(filters).some(Boolean);
-    render(note,
+    render(
+      note,
       // The calls by filter cannot search, so they would change more jobs than the list has. Nor do they change children.
       isDead && deadGroups(items, filters, Boolean(cursor), view.may('submit') && !query.search && !query.parent && changeGroup),
-      isDead && cursor && h('p', { class: 'hint' },
-        `The counts cover the newest ${plural(items.length, 'job')}. `, action('Include all', readAll, { class: 'link' })),
-      waiting.length > 0 && h('button', { type: 'button', class: 'news', onclick: showWaiting }, `${plural(waiting.length, 'new job')}, show`),
+      isDead &&
+        cursor &&
+        h(
+          'p',
+          { class: 'hint' },
+          `The counts cover the newest ${plural(items.length, 'job')}. `,
+          action('Include all', readAll, { class: 'link' }),
+        ),
+      waiting.length > 0 &&
+        h('button', { type: 'button', class: 'news', onclick: showWaiting }, `${plural(waiting.length, 'new job')}, show`),
       !isRead && h('p', { class: 'empty' }, 'Loading…'),
       cursor && !items.length && h('p', { class: 'empty' }, 'Searching older jobs…'),
-      isRead && !cursor && !items.length && (isFiltered
-        ? h('p', { class: 'empty' }, 'No job matches these filters. ', h('a', { href: link('jobs') }, 'Show all jobs'))
-        : emptyJobs(view.may)));
+      isRead &&
+        !cursor &&
+        !items.length &&
+        (isFiltered
+          ? h('p', { class: 'empty' }, 'No job matches these filters. ', h('a', { href: link('jobs') }, 'Show all jobs'))
+          : emptyJobs(view.may)),
+    );
   }
 
   function showWaiting() {
@@ -212,11 +308,13 @@ function showList(view) {
   }
 
   function more() {
-    reading ??= get('jobs', { ...query, limit: FURTHER, cursor }, signal).then(page => {
-      cursor = page.nextCursor;
-      items = [...items, ...page.items];
-      draw();
-    }).finally(() => (reading = null));
+    reading ??= get('jobs', { ...query, limit: FURTHER, cursor }, signal)
+      .then(page => {
+        cursor = page.nextCursor;
+        items = [...items, ...page.items];
+        draw();
+      })
+      .finally(() => (reading = null));
     return reading;
   }
 
@@ -248,15 +346,23 @@ function showList(view) {
   /** New jobs are not pushed in above what someone reads. */
   const drawChanges = paced(() => (scrollY > 200 || !waiting.length ? draw() : showWaiting()), 100, signal);
   // The stream of all jobs reports neither children nor their counts.
-  every(COUNTS_PAUSE, signal, () => (query.parent || items.slice(0, FIRST).some(job => job.children && !job.finishedAt)) && scrollY <= 200 && refresh());
+  every(
+    COUNTS_PAUSE,
+    signal,
+    () => (query.parent || items.slice(0, FIRST).some(job => job.children && !job.finishedAt)) && scrollY <= 200 && refresh(),
+  );
   updates.addEventListener('reload', refresh, { signal });
-  updates.addEventListener('job', event => {
-    // Before the first answer, a change would look like the whole list.
-    if (isRead) {
-      changed(event.detail);
-      drawChanges();
-    }
-  }, { signal });
+  updates.addEventListener(
+    'job',
+    event => {
+      // Before the first answer, a change would look like the whole list.
+      if (isRead) {
+        changed(event.detail);
+        drawChanges();
+      }
+    },
+    { signal },
+  );
   draw();
   list.drawNow();
   refresh();
@@ -264,11 +370,18 @@ function showList(view) {
 
 /** What to do where there is no job yet. */
 export function emptyJobs(may) {
-  return h('div', { class: 'empty' },
+  return h(
+    'div',
+    { class: 'empty' },
     h('p', null, 'No job has been submitted yet.'),
-    may('submit') && h('div', { class: 'actions' },
-      action('Run an example', runExample, { class: 'button' }),
-      h('a', { class: 'button quiet', href: link('new') }, 'Write your own')));
+    may('submit') &&
+      h(
+        'div',
+        { class: 'actions' },
+        action('Run an example', runExample, { class: 'button' }),
+        h('a', { class: 'button quiet', href: link('new') }, 'Write your own'),
+      ),
+  );
 }
 
 async function runExample() {

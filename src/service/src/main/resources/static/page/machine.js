@@ -20,49 +20,75 @@ export async function show({ element, id, signal, may }) {
     const one = network.machines.find(machine => machine.peerId === id);
     const known = one ?? network.off.find(machine => machine.peerId === id);
     const connection = seen.connections.find(other => other.peerId === id);
-    render(body, heading(peerName(known?.name ?? connection?.name, id)),
+    render(
+      body,
+      heading(peerName(known?.name ?? connection?.name, id)),
       one?.load && h('div', { class: 'card wide' }, load(one)),
       one?.failing?.map(lastFailure),
       !one && h('p', { class: 'note warn' }, 'This machine is off, or cannot be reached.'),
       facts([
         ...hardware(one?.attributes ?? {}),
         ['Attributes', one && attributes(one)],
-        ['Work types', one?.workTypes.length > 0 && one.workTypes.map(type => h('a', { class: 'label', href: link('new', { type }) }, type))],
+        [
+          'Work types',
+          one?.workTypes.length > 0 && one.workTypes.map(type => h('a', { class: 'label', href: link('new', { type }) }, type)),
+        ],
         ['Code version', one?.codeVersion],
         ['Last seen', known?.lastSeen && (known.self ? 'this peer answers' : age(known.lastSeen))],
         ['Connection', one?.reach && [reached(one.reach), '. ', one.reach.detail]],
         ['Version', one?.version],
         ['Peer id', h('code', null, id)],
-        ...seen.totals.filter(total => total.peerId === id).map(total =>
-          ['Work done', h('a', { href: link('outcomes', { worker: id }) }, `${count(total.jobs)} jobs, ${span(milliseconds(total.runTime))}`)]),
+        ...seen.totals
+          .filter(total => total.peerId === id)
+          .map(total => [
+            'Work done',
+            h('a', { href: link('outcomes', { worker: id }) }, `${count(total.jobs)} jobs, ${span(milliseconds(total.runTime))}`),
+          ]),
         ...seen.totals.filter(total => total.peerId === id && total.reward > 0).map(total => ['Reward', count(total.reward)]),
       ]),
       seen.jobs.length > 0 && [
         h('div', { class: 'heading' }, h('h2', null, 'Its latest jobs from here'), h('a', { href: link('jobs', { worker: id }) }, 'All')),
         jobHeads(),
-        h('ul', { class: 'rows short' }, seen.jobs.map(job => h('li', { 'data-key': job.id }, jobRow(job)))),
+        h(
+          'ul',
+          { class: 'rows short' },
+          seen.jobs.map(job => h('li', { 'data-key': job.id }, jobRow(job))),
+        ),
       ],
-      known && !known.self && may('admin') && seen.isInvited && h('p', { class: 'actions' },
-        action('Remove from the network', () => remove(id, peerName(known.name, id)), { class: 'button quiet danger' })));
+      known &&
+        !known.self &&
+        may('admin') &&
+        seen.isInvited &&
+        h(
+          'p',
+          { class: 'actions' },
+          action('Remove from the network', () => remove(id, peerName(known.name, id)), { class: 'button quiet danger' }),
+        ),
+    );
   };
-  const read = paced(async () => {
-    try {
-      const [jobs, totals, connected, members] = await Promise.all([
-        get('jobs', { worker: id, limit: SHOWN }, signal),
-        get('outcomes/totals', { by: 'worker', limit: 1000 }, signal),
-        get('network', {}, signal),
-        get('network/members', {}, signal)]);
-      seen = {
-        jobs: jobs.items,
-        totals: totals.items,
-        connections: connected.connections,
-        isInvited: members.items.some(member => member.peerId === id && member.invitedBy),
-      };
-      draw();
-    } catch {
-      // The stream says when the peer is back.
-    }
-  }, 1000, signal);
+  const read = paced(
+    async () => {
+      try {
+        const [jobs, totals, connected, members] = await Promise.all([
+          get('jobs', { worker: id, limit: SHOWN }, signal),
+          get('outcomes/totals', { by: 'worker', limit: 1000 }, signal),
+          get('network', {}, signal),
+          get('network/members', {}, signal),
+        ]);
+        seen = {
+          jobs: jobs.items,
+          totals: totals.items,
+          connections: connected.connections,
+          isInvited: members.items.some(member => member.peerId === id && member.invitedBy),
+        };
+        draw();
+      } catch {
+        // The stream says when the peer is back.
+      }
+    },
+    1000,
+    signal,
+  );
   element.append(body);
   updates.addEventListener('reload', read, { signal });
   updates.addEventListener('job', read, { signal });
@@ -73,7 +99,9 @@ export async function show({ element, id, signal, may }) {
 
 /** The peer leaves the error out if this client may not read the job. */
 function lastFailure({ type, lastJob, lastError }) {
-  return lastError ? h('p', { class: 'note bad' }, h('a', { href: link('jobs/' + lastJob) }, `Last error in ${type}`), ': ', lastError) : null;
+  return lastError
+    ? h('p', { class: 'note bad' }, h('a', { href: link('jobs/' + lastJob) }, `Last error in ${type}`), ': ', lastError)
+    : null;
 }
 
 const SHOWN_ELSEWHERE = ['name', 'cpus', 'memory-mb', 'gpus', 'gpu-model', 'os', 'arch', 'code-version', 'reload-failure'];

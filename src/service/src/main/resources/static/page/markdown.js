@@ -12,13 +12,18 @@ const HEADING = /^(#{1,6}) (.*)/;
 const RULE = /^(-{3,}|\*{3,})$/;
 const QUOTE = /^> ?/;
 const ITEM = /^ ?(?:[-*+]|(\d{1,9})[.)]) +/;
-const INLINE = new RegExp([
-  /\\(?<escaped>[^\w\s]|_)/,
-  /`(?<code>[^`]{1,1000})`/,
-  /!?\[(?<label>(?:\\.|[^[\]\\]){0,500})\]\((?<target>(?:[^\s()]|\([^\s()]{0,100}\)){1,2000})\)/,
-  /\*\*(?<strong>\S.{0,1000}?)\*\*(?!\*)/,
-  /(?<!\w)(?<mark>[*_])(?<emphasis>[^\s*_][^*_]{0,1000})\k<mark>(?!\w)/,
-].map(one => one.source).join('|'), 'g');
+const INLINE = new RegExp(
+  [
+    /\\(?<escaped>[^\w\s]|_)/,
+    /`(?<code>[^`]{1,1000})`/,
+    /!?\[(?<label>(?:\\.|[^[\]\\]){0,500})\]\((?<target>(?:[^\s()]|\([^\s()]{0,100}\)){1,2000})\)/,
+    /\*\*(?<strong>\S.{0,1000}?)\*\*(?!\*)/,
+    /(?<!\w)(?<mark>[*_])(?<emphasis>[^\s*_][^*_]{0,1000})\k<mark>(?!\w)/,
+  ]
+    .map(one => one.source)
+    .join('|'),
+  'g',
+);
 
 export const markdown = text => h('div', { class: 'prose' }, blocks(text.split(/\r?\n/), 0));
 
@@ -43,7 +48,15 @@ function blocks(lines, depth) {
       at++;
     } else if (FENCE.test(line)) {
       const [, fence] = FENCE.exec(line);
-      made.push(h('pre', null, takeWhile(next => !next.trim().startsWith(fence)).slice(1).join('\n')));
+      made.push(
+        h(
+          'pre',
+          null,
+          takeWhile(next => !next.trim().startsWith(fence))
+            .slice(1)
+            .join('\n'),
+        ),
+      );
       at++;
     } else if (HEADING.test(line)) {
       const [, marks, title] = HEADING.exec(lines[at++]);
@@ -52,7 +65,16 @@ function blocks(lines, depth) {
       made.push(h('hr'));
       at++;
     } else if (QUOTE.test(line)) {
-      made.push(h('blockquote', null, blocks(takeWhile(next => QUOTE.test(next)).map(one => one.replace(QUOTE, '')), depth + 1)));
+      made.push(
+        h(
+          'blockquote',
+          null,
+          blocks(
+            takeWhile(next => QUOTE.test(next)).map(one => one.replace(QUOTE, '')),
+            depth + 1,
+          ),
+        ),
+      );
     } else if (ITEM.test(line)) {
       const [{ length }, start] = ITEM.exec(line);
       const kind = start ? 'ol' : 'ul';
@@ -63,16 +85,30 @@ function blocks(lines, depth) {
       const inner = [line.slice(length), ...rest.map(one => one.slice(0, length).trimStart() + one.slice(length))];
       made.at(-1).append(h('li', null, blocks(inner, depth + 1)));
     } else if (isTable()) {
-      made.push(table(takeWhile(next => next.includes('|')).toSpliced(1, 1).map(cells), inline));
+      made.push(
+        table(
+          takeWhile(next => next.includes('|'))
+            .toSpliced(1, 1)
+            .map(cells),
+          inline,
+        ),
+      );
     } else {
-      const paragraph = takeWhile(next => next.trim() && !isTable() && ![FENCE, HEADING, RULE, QUOTE, ITEM].some(start => start.test(next)));
+      const paragraph = takeWhile(
+        next => next.trim() && !isTable() && ![FENCE, HEADING, RULE, QUOTE, ITEM].some(start => start.test(next)),
+      );
       made.push(h('p', null, inline(paragraph.join('\n'))));
     }
   }
   return made;
 }
 
-const cells = line => line.trim().replace(/^\||\|$/g, '').split(/(?<!\\)\|/).map(cell => cell.trim());
+const cells = line =>
+  line
+    .trim()
+    .replace(/^\||\|$/g, '')
+    .split(/(?<!\\)\|/)
+    .map(cell => cell.trim());
 
 function inline(text) {
   const made = [];
@@ -87,7 +123,9 @@ function inline(text) {
 function span({ escaped, code, label, target, strong, emphasis }) {
   if (target) {
     // A relative address would lead to this peer.
-    return /^https?:\/\//i.test(target) ? h('a', { href: target, target: '_blank', rel: 'noreferrer' }, label ? inline(label) : target) : label;
+    return /^https?:\/\//i.test(target)
+      ? h('a', { href: target, target: '_blank', rel: 'noreferrer' }, label ? inline(label) : target)
+      : label;
   }
   return escaped ?? (code ? h('code', null, code) : h(strong ? 'strong' : 'em', null, inline(strong ?? emphasis)));
 }

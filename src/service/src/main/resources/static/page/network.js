@@ -30,15 +30,18 @@ class Network extends EventTarget {
 
   async read() {
     try {
-      const [machines, members, types] = await Promise.all([
-        get('workers', { limit: 1000 }), get('network/members'), get('work-types')]);
+      const [machines, members, types] = await Promise.all([get('workers', { limit: 1000 }), get('network/members'), get('work-types')]);
       [...members.items, ...machines.items].filter(one => one.name).forEach(one => knownNames.set(one.peerId, one.name));
       this.pauses = new Map(members.items.map(one => [one.peerId, one.pausedUntil]));
-      this.machines = machines.items.sort((one, other) =>
-        other.self - one.self || peerName(one.name, one.peerId).localeCompare(peerName(other.name, other.peerId), 'en', { numeric: true }));
+      this.machines = machines.items.sort(
+        (one, other) =>
+          other.self - one.self ||
+          peerName(one.name, one.peerId).localeCompare(peerName(other.name, other.peerId), 'en', { numeric: true }),
+      );
       const on = new Set(this.machines.map(one => one.peerId));
       // A member that has just connected is on, although its first announcement is still to come.
-      this.off = members.items.filter(one => !one.self && !on.has(one.peerId) && (one.lastSeen || !one.connected))
+      this.off = members.items
+        .filter(one => !one.self && !on.has(one.peerId) && (one.lastSeen || !one.connected))
         .sort((one, other) => (other.lastSeen ?? '').localeCompare(one.lastSeen ?? ''));
       this.types = types.items;
       this.isRead = true;

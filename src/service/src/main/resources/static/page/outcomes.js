@@ -21,15 +21,29 @@ export function show({ element, parameters: filters, signal }) {
   let isReading = false;
 
   const list = new VirtualList('Outcomes', row, () => cursor && read(cursor), signal);
-  render(element,
+  render(
+    element,
     heading('Outcomes'),
-    h('p', { class: 'quiet' }, 'The outcomes of all jobs in the network that this peer received. A peer that is only a worker receives none by default.'));
+    h(
+      'p',
+      { class: 'quiet' },
+      'The outcomes of all jobs in the network that this peer received. A peer that is only a worker receives none by default.',
+    ),
+  );
   const choices = h('div', { class: 'filters' });
-  const drawChoices = () => render(choices,
-    choice('Status', filters.status, OUTCOMES.map(name => [name, STATUS_TEXT[name]]), change('status')),
-    choice('Type', filters.type, network.typeChoices(filters.type), change('type')),
-    choice('Worker', filters.worker, network.workerChoices(filters.worker), change('worker')),
-    (filters.requester || filters.since) && h('a', { href: link('outcomes') }, 'Show all'));
+  const drawChoices = () =>
+    render(
+      choices,
+      choice(
+        'Status',
+        filters.status,
+        OUTCOMES.map(name => [name, STATUS_TEXT[name]]),
+        change('status'),
+      ),
+      choice('Type', filters.type, network.typeChoices(filters.type), change('type')),
+      choice('Worker', filters.worker, network.workerChoices(filters.worker), change('worker')),
+      (filters.requester || filters.since) && h('a', { href: link('outcomes') }, 'Show all'),
+    );
   network.addEventListener('change', drawChoices, { signal });
   drawChoices();
   element.append(totals, choices, note, columnHeads('Status', 'Type', 'Machine', 'Details', 'Duration', 'Received'), list.element);
@@ -57,13 +71,17 @@ export function show({ element, parameters: filters, signal }) {
     isReading = false;
   }
 
-  const refresh = paced(async () => {
-    read();
-    const by = await get('outcomes/totals', { by: 'worker', limit: 1000 }, signal).catch(() => null);
-    if (by) {
-      render(totals, bars(by.items));
-    }
-  }, 2000, signal);
+  const refresh = paced(
+    async () => {
+      read();
+      const by = await get('outcomes/totals', { by: 'worker', limit: 1000 }, signal).catch(() => null);
+      if (by) {
+        render(totals, bars(by.items));
+      }
+    },
+    2000,
+    signal,
+  );
   updates.addEventListener('reload', refresh, { signal });
   updates.addEventListener('job', refresh, { signal });
   every(10000, signal, refresh);
@@ -71,26 +89,52 @@ export function show({ element, parameters: filters, signal }) {
 }
 
 function row(outcome) {
-  return h('a', { class: 'row outcome', href: link('jobs/' + outcome.jobId) },
+  return h(
+    'a',
+    { class: 'row outcome', href: link('jobs/' + outcome.jobId) },
     status(outcome.status),
     h('span', { class: 'type' }, outcome.type),
-    h('span', { class: 'where' }, peerName(outcome.workerName, outcome.worker),
-      outcome.attempts > 1 && h('span', { class: 'tries' }, `${outcome.attempts} attempts`)),
-    h('span', { class: 'labels quiet' }, outcome.failure ? words(outcome.failure.code) : `for ${peerName(outcome.requesterName, outcome.requester)}`),
+    h(
+      'span',
+      { class: 'where' },
+      peerName(outcome.workerName, outcome.worker),
+      outcome.attempts > 1 && h('span', { class: 'tries' }, `${outcome.attempts} attempts`),
+    ),
+    h(
+      'span',
+      { class: 'labels quiet' },
+      outcome.failure ? words(outcome.failure.code) : `for ${peerName(outcome.requesterName, outcome.requester)}`,
+    ),
     h('span', { class: 'took' }, outcome.usage ? span(milliseconds(outcome.usage.runTime)) : ''),
-    age(outcome.heardAt));
+    age(outcome.heardAt),
+  );
 }
 
 /** Each worker with its share of the longest run time. */
 function bars(all) {
   const most = Math.max(1, ...all.map(total => milliseconds(total.runTime)));
-  return all.length > 0 && h('ul', { class: 'bars', 'aria-label': 'Work done by each machine' }, all.slice(0, BARS).map(total =>
-    h('li', { 'data-key': total.peerId },
-      h('a', { href: link('outcomes', { worker: total.peerId }) },
-        h('span', { class: 'name' }, peerName(total.name, total.peerId)),
-        h('span', { class: 'track', 'aria-hidden': 'true' },
-          h('i', { style: { '--share': milliseconds(total.runTime) / most } })),
-        h('span', { class: 'number' }, `${count(total.jobs)} done`, total.reward > 0 && [h('br'), `reward ${count(total.reward)}`]),
-        h('span', { class: 'number' }, span(milliseconds(total.runTime))),
-        h('span', { class: 'number wide' }, bytes(total.resultSize))))));
+  return (
+    all.length > 0 &&
+    h(
+      'ul',
+      { class: 'bars', 'aria-label': 'Work done by each machine' },
+      all
+        .slice(0, BARS)
+        .map(total =>
+          h(
+            'li',
+            { 'data-key': total.peerId },
+            h(
+              'a',
+              { href: link('outcomes', { worker: total.peerId }) },
+              h('span', { class: 'name' }, peerName(total.name, total.peerId)),
+              h('span', { class: 'track', 'aria-hidden': 'true' }, h('i', { style: { '--share': milliseconds(total.runTime) / most } })),
+              h('span', { class: 'number' }, `${count(total.jobs)} done`, total.reward > 0 && [h('br'), `reward ${count(total.reward)}`]),
+              h('span', { class: 'number' }, span(milliseconds(total.runTime))),
+              h('span', { class: 'number wide' }, bytes(total.resultSize)),
+            ),
+          ),
+        ),
+    )
+  );
 }

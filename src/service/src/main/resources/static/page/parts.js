@@ -48,8 +48,10 @@ export function status(name) {
 
 export const jobStatus = job => status(job.retrying ? 'RETRYING' : job.status);
 
-export const progressBar = ({ percent, message }) =>
-  [h('progress', { max: 100, value: percent, 'aria-label': 'Progress' }), ` ${percent}\u2009% ${message}`];
+export const progressBar = ({ percent, message }) => [
+  h('progress', { max: 100, value: percent, 'aria-label': 'Progress' }),
+  ` ${percent}\u2009% ${message}`,
+];
 
 /** A time as its distance from now, which is kept up to date. */
 export function age(time) {
@@ -68,7 +70,7 @@ export function timesOf(job) {
   const attempts = startedAttempts(job);
   const time = now();
   // The time in which children run is neither waiting nor work of their parent.
-  const end = Date.parse(job.children ? attempts.at(-1)?.endedAt ?? job.submittedAt : job.finishedAt) || time;
+  const end = Date.parse(job.children ? (attempts.at(-1)?.endedAt ?? job.submittedAt) : job.finishedAt) || time;
   const due = Math.max(Date.parse(job.submittedAt), Date.parse(job.runAt) || 0);
   // "Run now" lets a job start before it is due.
   const start = Math.min(due, Date.parse(attempts[0]?.startedAt) || end);
@@ -97,7 +99,8 @@ export function machine(id, name) {
 
 export function labels(all) {
   return Object.entries(all ?? {}).map(([name, value]) =>
-    h('a', { class: 'label', href: link('jobs', { label: `${name}=${value}` }) }, `${name}=${value}`));
+    h('a', { class: 'label', href: link('jobs', { label: `${name}=${value}` }) }, `${name}=${value}`),
+  );
 }
 
 /** What went wrong, and what to do. */
@@ -119,56 +122,96 @@ const COLUMNS = ['state', 'type', 'where', 'labels', 'took', 'when'];
 
 /** The heads of the six columns in a list of rows. Screen readers read each row as one link, and need none. */
 export function columnHeads(...titles) {
-  return h('div', { class: 'row heads', 'aria-hidden': 'true' }, titles.map((title, place) => h('span', { class: COLUMNS[place] }, title)));
+  return h(
+    'div',
+    { class: 'row heads', 'aria-hidden': 'true' },
+    titles.map((title, place) => h('span', { class: COLUMNS[place] }, title)),
+  );
 }
 
 /** A table whose rows become cards on a narrow screen. Each row is a pair of its key and its cells. */
 export function recordTable(titles, rows) {
-  return h('div', { class: 'scroll' }, h('table', { class: 'records' },
-    h('thead', null, h('tr', null, titles.map(title => h('th', null, title)))),
-    h('tbody', null, rows.map(([key, cells]) =>
-      h('tr', { 'data-key': key }, cells.map((cell, place) => h('td', { 'data-title': titles[place] }, cell)))))));
+  return h(
+    'div',
+    { class: 'scroll' },
+    h(
+      'table',
+      { class: 'records' },
+      h(
+        'thead',
+        null,
+        h(
+          'tr',
+          null,
+          titles.map(title => h('th', null, title)),
+        ),
+      ),
+      h(
+        'tbody',
+        null,
+        rows.map(([key, cells]) =>
+          h(
+            'tr',
+            { 'data-key': key },
+            cells.map((cell, place) => h('td', { 'data-title': titles[place] }, cell)),
+          ),
+        ),
+      ),
+    ),
+  );
 }
 
 /** A filter that changes the address. */
 export function choice(label, value, options, change) {
-  return h('label', { class: 'filter' }, h('span', null, label),
-    h('select', { onchange: event => change(event.target.value) },
+  return h(
+    'label',
+    { class: 'filter' },
+    h('span', null, label),
+    h(
+      'select',
+      { onchange: event => change(event.target.value) },
       h('option', { value: '' }, 'all'),
-      options.map(([key, text]) => h('option', { value: key, selected: key === value }, text))));
+      options.map(([key, text]) => h('option', { value: key, selected: key === value }, text)),
+    ),
+  );
 }
 
 /** Names with values. */
 export function facts(pairs) {
-  return h('dl', { class: 'facts' },
-    pairs.filter(([, value]) => value)
-      .map(([name, value]) => h('div', null, h('dt', null, name), h('dd', null, value))));
+  return h(
+    'dl',
+    { class: 'facts' },
+    pairs.filter(([, value]) => value).map(([name, value]) => h('div', null, h('dt', null, name), h('dd', null, value))),
+  );
 }
 
 /** A button that does something once at a time and shows why it did not work. */
 export function action(text, act, properties = {}) {
-  return h('button', {
-    type: 'button',
-    ...properties,
-    onclick: async event => {
-      const button = event.currentTarget;
-      button.disabled = true;
-      button.parentElement.querySelector('.failure')?.remove();
-      try {
-        await act();
-      } catch (failure) {
-        button.after(h('span', { class: 'failure', role: 'alert' }, failure.message));
-      }
-      button.disabled = false;
+  return h(
+    'button',
+    {
+      type: 'button',
+      ...properties,
+      onclick: async event => {
+        const button = event.currentTarget;
+        button.disabled = true;
+        button.parentElement.querySelector('.failure')?.remove();
+        try {
+          await act();
+        } catch (failure) {
+          button.after(h('span', { class: 'failure', role: 'alert' }, failure.message));
+        }
+        button.disabled = false;
+      },
     },
-  }, text);
+    text,
+  );
 }
 
 /** A text that is meant to be pasted elsewhere, with a button that copies it. */
 export function copyable(text) {
   const code = h('code', { tabindex: 0 }, text);
-  return h('div', { class: 'copyable' }, code,
-    h('button', { type: 'button', onclick: event => copy(code, event.currentTarget) }, 'Copy'));
+  return h('div', { class: 'copyable' }, code, h('button', { type: 'button', onclick: event => copy(code, event.currentTarget) }, 'Copy'));
 }
 
 /** Browsers lend the clipboard to pages with TLS or on this machine; elsewhere the text is selected. */

@@ -17,28 +17,69 @@ export const COUNTS = [
   ['running', 'Running', { status: 'RUNNING' }],
   ['dead', 'Dead', { status: DEAD, retried: 'false' }],
 ];
-const COLUMNS = ['Type', ...COUNTS.map(([, title]) => title), 'Oldest waiting', 'Workers', 'Rate limit', 'Reward', 'Last hour', 'Run time', 'Actions'];
+const COLUMNS = [
+  'Type',
+  ...COUNTS.map(([, title]) => title),
+  'Oldest waiting',
+  'Workers',
+  'Rate limit',
+  'Reward',
+  'Last hour',
+  'Run time',
+  'Actions',
+];
 
 export async function show({ element, parameters: { cursor }, signal, may }) {
   const [note, list] = [h('div', { role: 'status' }), h('div')];
   const read = async () => {
     const [{ items, nextCursor }, hour] = await Promise.all([get('queues', { cursor }, signal), get('activity/queues', {}, signal)]);
-    const rows = items.map(queue => row(queue, hour.items.find(one => one.type === queue.type)));
-    render(list,
+    const rows = items.map(queue =>
+      row(
+        queue,
+        hour.items.find(one => one.type === queue.type),
+      ),
+    );
+    render(
+      list,
       items.length ? recordTable(COLUMNS, rows) : h('p', { class: 'empty' }, 'There are no jobs, and no machine offers a work type.'),
-      nextCursor && h('p', null, h('a', { href: link('queues', { cursor: nextCursor }) }, 'More')));
+      nextCursor && h('p', null, h('a', { href: link('queues', { cursor: nextCursor }) }, 'More')),
+    );
   };
   // The report is outside the table, so that the next poll does not remove it.
-  const button = (text, act) => action(text, async () => {
-    render(note, await act().then(report => report && h('p', { class: 'note plain' }, report), problem));
-    await read();
-  }, { class: 'link' });
-  const row = (queue, hour) => [queue.type, [...cells(queue), ...(hour ? lastHour(hour) : ['–', '–']), may('admin') && h('div', { class: 'actions' },
-    button(queue.paused ? 'Resume' : 'Pause', () => togglePause(queue)),
-    queue.dead > 0 && button('Retry dead', () => retryDead(queue)),
-    button('Set reward', () => setReward(queue)))]];
-  element.append(heading('Queues'), note, list,
-    h('p', { class: 'hint' }, 'The counts are those of all clients, and a batch counts as one job. Each bar is five minutes. The run time is the median of the latest successes.'));
+  const button = (text, act) =>
+    action(
+      text,
+      async () => {
+        render(note, await act().then(report => report && h('p', { class: 'note plain' }, report), problem));
+        await read();
+      },
+      { class: 'link' },
+    );
+  const row = (queue, hour) => [
+    queue.type,
+    [
+      ...cells(queue),
+      ...(hour ? lastHour(hour) : ['–', '–']),
+      may('admin') &&
+        h(
+          'div',
+          { class: 'actions' },
+          button(queue.paused ? 'Resume' : 'Pause', () => togglePause(queue)),
+          queue.dead > 0 && button('Retry dead', () => retryDead(queue)),
+          button('Set reward', () => setReward(queue)),
+        ),
+    ],
+  ];
+  element.append(
+    heading('Queues'),
+    note,
+    list,
+    h(
+      'p',
+      { class: 'hint' },
+      'The counts are those of all clients, and a batch counts as one job. Each bar is five minutes. The run time is the median of the latest successes.',
+    ),
+  );
   every(PAUSE, signal, () => read().catch(() => {}));
   await read();
 }
@@ -47,9 +88,11 @@ function cells(queue) {
   const { type, paused, oldestWaitingFor, workers, rateLimit, reward } = queue;
   return [
     [h('a', { class: 'type', href: link('jobs', { type }) }, type), paused && h('span', { class: 'tries' }, ' Paused')],
-    ...COUNTS.map(([name, , filter]) => (queue[name]
-      ? h('a', { class: name === 'dead' && 'danger', href: link('jobs', { type, ...filter }) }, count(queue[name]))
-      : h('span', { class: 'quiet' }, '0'))),
+    ...COUNTS.map(([name, , filter]) =>
+      queue[name]
+        ? h('a', { class: name === 'dead' && 'danger', href: link('jobs', { type, ...filter }) }, count(queue[name]))
+        : h('span', { class: 'quiet' }, '0'),
+    ),
     oldestWaitingFor ? span(milliseconds(oldestWaitingFor)) : '–',
     h('span', { class: !workers && queue.waiting > 0 && 'danger' }, count(workers)),
     rateLimit ? `${count(rateLimit.jobs)} per ${rateLimit.per.slice('PT'.length).toLowerCase()}` : '–',
@@ -61,10 +104,18 @@ function lastHour({ succeeded, failed, medianRunTime, p95RunTime }) {
   const sum = numbers => numbers.reduce((total, number) => total + number, 0);
   const text = (good, bad) => `${count(good)} succeeded, ${count(bad)} failed`;
   const sizes = succeeded.map((good, place) => good + failed[place]);
-  const chart = h('div', { class: 'chart', style: { '--bars': sizes.length }, 'aria-hidden': 'true' }, sizes.map((size, place) => size > 0 && h('i', {
-    title: text(succeeded[place], failed[place]),
-    style: { '--share': size / Math.max(...sizes), '--failed': failed[place] / size, 'grid-column': place + 1 },
-  })));
+  const chart = h(
+    'div',
+    { class: 'chart', style: { '--bars': sizes.length }, 'aria-hidden': 'true' },
+    sizes.map(
+      (size, place) =>
+        size > 0 &&
+        h('i', {
+          title: text(succeeded[place], failed[place]),
+          style: { '--share': size / Math.max(...sizes), '--failed': failed[place] / size, 'grid-column': place + 1 },
+        }),
+    ),
+  );
   return [
     [chart, h('p', { class: 'hint' }, text(sum(succeeded), sum(failed)))],
     medianRunTime ? [span(milliseconds(medianRunTime)), h('p', { class: 'hint' }, `p95 ${span(milliseconds(p95RunTime))}`)] : '–',

@@ -3,7 +3,8 @@
 /** The address of a view; absent and empty parameters are left out. */
 export function link(path, parameters = {}) {
   const query = new URLSearchParams(
-    Object.entries(parameters).filter(([, value]) => value !== undefined && value !== null && value !== ''));
+    Object.entries(parameters).filter(([, value]) => value !== undefined && value !== null && value !== ''),
+  );
   return '#/' + path + (query.size ? '?' + query : '');
 }
 

@@ -46,14 +46,26 @@ export function skeleton(part, root = part, depth = 0, budget = { left: MAX_FIEL
     return [inner(items)].filter(one => one !== undefined);
   }
   return type === 'object'
-    ? Object.fromEntries(Object.entries(properties).filter(([name]) => required.includes(name)).map(([name, member]) => [name, inner(member)]))
-    : usual ?? options[0] ?? new Map([['string', ''], ['integer', 0], ['number', 0], ['boolean', false]]).get(type);
+    ? Object.fromEntries(
+        Object.entries(properties)
+          .filter(([name]) => required.includes(name))
+          .map(([name, member]) => [name, inner(member)]),
+      )
+    : (usual ??
+        options[0] ??
+        new Map([
+          ['string', ''],
+          ['integer', 0],
+          ['number', 0],
+          ['boolean', false],
+        ]).get(type));
 }
 
 /** Whether a schema asks for one "file" or a "list" of files; false if it asks for neither. */
 export function fileKind(part, root = part) {
   const isFile = one => FILE_FORMATS.includes(one?.format);
-  const takesFile = one => isFile(one) || (array(one.anyOf).some(isFile) && one.anyOf.every(choice => isFile(choice) || choice?.type === 'null'));
+  const takesFile = one =>
+    isFile(one) || (array(one.anyOf).some(isFile) && one.anyOf.every(choice => isFile(choice) || choice?.type === 'null'));
   const schema = simplified(part, root);
   return takesFile(schema) ? 'file' : schema.type === 'array' && takesFile(simplified(schema.items, root)) && 'list';
 }
@@ -83,13 +95,19 @@ export function form(root, example, files = new Map()) {
   });
   // Members of the example that the schema does not describe are kept as JSON.
   const rest = Object.fromEntries(Object.entries(given).filter(([name]) => !Object.hasOwn(schema.properties, name)));
-  const further = schema.additionalProperties === false
-    ? null
-    : field('', { description: 'Further members, as a JSON object.' }, rest, false);
+  const further =
+    schema.additionalProperties === false ? null : field('', { description: 'Further members, as a JSON object.' }, rest, false);
   return {
-    element: h('div', { class: 'fields' }, fields.map(one => one.element), further?.element),
+    element: h(
+      'div',
+      { class: 'fields' },
+      fields.map(one => one.element),
+      further?.element,
+    ),
     text() {
-      const members = fields.map(one => [one.name, one.read()]).filter(([, json]) => json !== undefined)
+      const members = fields
+        .map(one => [one.name, one.read()])
+        .filter(([, json]) => json !== undefined)
         .map(([name, json]) => `${JSON.stringify(name)}:${json}`);
       const json = further?.read()?.trim() ?? '{}';
       if (!json.startsWith('{')) {
@@ -115,12 +133,15 @@ function field(name, schema, value, isRequired, makeControl = control) {
   return {
     name,
     read,
-    element: h('div', { class: input.type === 'checkbox' ? 'field check' : 'field' },
+    element: h(
+      'div',
+      { class: input.type === 'checkbox' ? 'field check' : 'field' },
       h('label', { for: id }, name || 'More', isRequired && h('span', { class: 'quiet' }, ' (required)')),
       input,
       note,
       h('span', { class: 'hint', id: id + '-hint' }, schema.description),
-      fault),
+      fault,
+    ),
     mark(text) {
       fault.textContent = text;
       input.setAttribute('aria-invalid', 'true');
@@ -133,8 +154,12 @@ function field(name, schema, value, isRequired, makeControl = control) {
 function control(id, schema, value, required) {
   const { type, options } = schema;
   if (options?.length) {
-    const select = h('select', { id, required }, !required && h('option', { value: '' }, ''),
-      options.map((option, place) => h('option', { value: place, selected: option === (value ?? schema.default) }, String(option))));
+    const select = h(
+      'select',
+      { id, required },
+      !required && h('option', { value: '' }, ''),
+      options.map((option, place) => h('option', { value: place, selected: option === (value ?? schema.default) }, String(option))),
+    );
     return [select, () => (select.value === '' ? undefined : JSON.stringify(options[select.value]))];
   }
   if (type === 'boolean') {
@@ -142,9 +167,19 @@ function control(id, schema, value, required) {
     return [box, () => (box.checked || required || (value ?? schema.default) !== undefined ? String(box.checked) : undefined)];
   }
   if (type === 'integer' || type === 'number') {
-    const input = h('input', { id, type: 'number', required, min: schema.minimum, max: schema.maximum,
-      step: type === 'integer' ? 1 : 'any', value: scalar(value?.rawJSON ?? value) ?? schema.default ?? '' });
-    return [input, () => (input.value === '' ? undefined : String(/^-?\d+$/.test(input.value) ? BigInt(input.value) : Number(input.value)))];
+    const input = h('input', {
+      id,
+      type: 'number',
+      required,
+      min: schema.minimum,
+      max: schema.maximum,
+      step: type === 'integer' ? 1 : 'any',
+      value: scalar(value?.rawJSON ?? value) ?? schema.default ?? '',
+    });
+    return [
+      input,
+      () => (input.value === '' ? undefined : String(/^-?\d+$/.test(input.value) ? BigInt(input.value) : Number(input.value))),
+    ];
   }
   if (type === 'string') {
     const isLong = String(scalar(value)).includes('\n') || schema.maxLength > LONG_TEXT * 20 || /prompt|text|script/i.test(id);
@@ -155,7 +190,14 @@ function control(id, schema, value, required) {
     return [input, () => (input.value === '' && !required ? undefined : JSON.stringify(input.value))];
   }
   const text = value === undefined || (!required && JSON.stringify(value) === '{}') ? '' : JSON.stringify(value, null, 2);
-  const area = h('textarea', { id, class: 'json', rows: Math.min(10, text.split('\n').length + 1), spellcheck: 'false', required, value: text });
+  const area = h('textarea', {
+    id,
+    class: 'json',
+    rows: Math.min(10, text.split('\n').length + 1),
+    spellcheck: 'false',
+    required,
+    value: text,
+  });
   return [area, () => (area.value.trim() === '' ? undefined : checkedJson(area.value))];
 }
 

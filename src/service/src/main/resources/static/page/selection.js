@@ -54,16 +54,21 @@ export class Selection {
       const text = `${verb} ${plural(some.length, 'job')}`;
       return some.length > 0 && button(text, () => confirm(text + '?') && this.run(() => this.#apply(some, ...how)));
     };
-    render(this.element,
-      this.#left ? button('Stop', () => this.#left.splice(0)) : !this.#isBusy && [
-        this.#list.items.length > 0 && action('Select all', () => this.#readAll().then(() => this.#select(this.#list.items)), { class: 'button quiet' }),
-        jobs.length > 0 && button('Select none', () => this.#select([])),
-        offer('Cancel', open, cancel, 'Cancelled'),
-        // One at a time and the oldest first, so that the retries keep their order.
-        offer('Retry', dead, retry, 'Retried', 1),
-        offer('Delete', over, remove, 'Deleted'),
-      ],
-      h('span', { class: 'quiet' }, this.#report));
+    render(
+      this.element,
+      this.#left
+        ? button('Stop', () => this.#left.splice(0))
+        : !this.#isBusy && [
+            this.#list.items.length > 0 &&
+              action('Select all', () => this.#readAll().then(() => this.#select(this.#list.items)), { class: 'button quiet' }),
+            jobs.length > 0 && button('Select none', () => this.#select([])),
+            offer('Cancel', open, cancel, 'Cancelled'),
+            // One at a time and the oldest first, so that the retries keep their order.
+            offer('Retry', dead, retry, 'Retried', 1),
+            offer('Delete', over, remove, 'Deleted'),
+          ],
+      h('span', { class: 'quiet' }, this.#report),
+    );
   }
 
   /** Runs a change of many jobs unless another one runs, and shows the report that it resolves to. */

@@ -45,7 +45,7 @@ export async function show({ element, parameters, signal, may }) {
     return requestBody(name, payload.text(), options.read());
   };
   const onProgress = ({ loaded, total }) =>
-    render(progress, progressBar({ percent: Math.floor(100 * loaded / total), message: `of ${bytes(total)} uploaded` }));
+    render(progress, progressBar({ percent: Math.floor((100 * loaded) / total), message: `of ${bytes(total)} uploaded` }));
   const button = h('button', { type: 'submit', class: 'button' }, 'Submit');
 
   async function submit(event) {
@@ -55,8 +55,16 @@ export async function show({ element, parameters, signal, may }) {
     try {
       const job = await post({ type: name, json: payload.text(), files, options: options.read(), earlier, key, onProgress });
       if (job.duplicate && job.uniqueKey) {
-        render(failure, h('p', { class: 'note warn', role: 'alert' }, 'No job was created, because ',
-          h('a', { href: link('jobs/' + job.id) }, 'a waiting job'), ' has this unique key. Cancel that job, or remove the key under Options.'));
+        render(
+          failure,
+          h(
+            'p',
+            { class: 'note warn', role: 'alert' },
+            'No job was created, because ',
+            h('a', { href: link('jobs/' + job.id) }, 'a waiting job'),
+            ' has this unique key. Cancel that job, or remove the key under Options.',
+          ),
+        );
       } else if (!signal.aborted) {
         location.hash = link('jobs/' + job.id);
       }
@@ -69,17 +77,27 @@ export async function show({ element, parameters, signal, may }) {
 
   element.replaceChildren(
     heading('New job'),
-    h('form', { class: 'submission', onsubmit: submit },
-      h('div', { class: 'field' },
+    h(
+      'form',
+      { class: 'submission', onsubmit: submit },
+      h(
+        'div',
+        { class: 'field' },
         h('label', { for: 'type' }, 'Work type'),
-        h('select', { id: 'type', onchange: event => replace('new', { type: event.target.value }) },
-          [...new Set([...names, name])].map(one => h('option', { value: one, selected: one === name }, one))),
-        h('span', { class: 'hint' }, type?.description ?? 'Another machine does this work. This peer does not know its schema.')),
+        h(
+          'select',
+          { id: 'type', onchange: event => replace('new', { type: event.target.value }) },
+          [...new Set([...names, name])].map(one => h('option', { value: one, selected: one === name }, one)),
+        ),
+        h('span', { class: 'hint' }, type?.description ?? 'Another machine does this work. This peer does not know its schema.'),
+      ),
       payload.element,
       options.element,
       failure,
       h('div', { class: 'actions' }, button, progress),
-      !payload.isFile && !earlier?.mediaType && curlButton(body)));
+      !payload.isFile && !earlier?.mediaType && curlButton(body),
+    ),
+  );
 }
 
 /** Submits a job as JSON, as a form if it has files, or else with the media type of the job that it copies. */
@@ -88,16 +106,27 @@ async function post({ type, json, files, options, earlier, key, onProgress }) {
   const identity = JSON.stringify([json, options, entries.map(([place, file]) => [place, file.name, file.size, file.lastModified])]);
   const headers = { 'Idempotency-Key': key + hash(identity) };
   const upload = (body, mediaType = body.type) =>
-    call('POST', `queues/${encodeURIComponent(type)}/jobs?${optionsQuery(options)}`, { body, headers: { ...headers, 'Content-Type': mediaType }, onProgress });
+    call('POST', `queues/${encodeURIComponent(type)}/jobs?${optionsQuery(options)}`, {
+      body,
+      headers: { ...headers, 'Content-Type': mediaType },
+      onProgress,
+    });
   if (!entries.length) {
-    return earlier?.raw ? upload(await getBlob(earlier.raw.path), earlier.raw.mediaType)
-      : earlier?.mediaType ? upload(json, earlier.mediaType) : call('POST', 'jobs', { body: requestBody(type, json, options), headers });
+    return earlier?.raw
+      ? upload(await getBlob(earlier.raw.path), earlier.raw.mediaType)
+      : earlier?.mediaType
+        ? upload(json, earlier.mediaType)
+        : call('POST', 'jobs', { body: requestBody(type, json, options), headers });
   }
   const uploadForm = all => upload(multipart(json, all, essence(earlier?.mediaType) === FIELDS));
-  const withBytes = async ([place, file]) => [place, file.digest ? new File([await getBlob(file.path)], file.name, { type: file.mediaType }) : file];
+  const withBytes = async ([place, file]) => [
+    place,
+    file.digest ? new File([await getBlob(file.path)], file.name, { type: file.mediaType }) : file,
+  ];
   // An administrator may read the files of another client, but cannot refer to them.
   return uploadForm(entries).catch(async wrong =>
-    (wrong.type?.endsWith('unknown-file') ? uploadForm(await Promise.all(entries.map(withBytes))) : Promise.reject(wrong)));
+    wrong.type?.endsWith('unknown-file') ? uploadForm(await Promise.all(entries.map(withBytes))) : Promise.reject(wrong),
+  );
 }
 
 /**
@@ -106,8 +135,10 @@ async function post({ type, json, files, options, earlier, key, onProgress }) {
  */
 async function earlierJob(id, signal) {
   const path = 'jobs/' + encodeURIComponent(id);
-  const [job, stored] = await Promise.all([get(path, {}, signal),
-    readStored(id, 'payload', signal).catch(wrong => (wrong.status === 410 ? {} : Promise.reject(wrong)))]);
+  const [job, stored] = await Promise.all([
+    get(path, {}, signal),
+    readStored(id, 'payload', signal).catch(wrong => (wrong.status === 410 ? {} : Promise.reject(wrong))),
+  ]);
   if (job.type === 'inference' && job.requirements) {
     // The peer derives the model anew from the payload, which the user may change.
     job.requirements.hard = job.requirements.hard.filter(one => one.attribute !== 'model');
@@ -138,16 +169,26 @@ function payloadField(type, earlier, files) {
   // The schema describes neither a piped result, which is only the first argument, nor the texts of a plain form.
   const schema = earlier?.mediaType ? undefined : type?.payloadSchema;
   const kind = earlier?.isFile ? 'file' : !earlier?.payload && (schema?.contentMediaType ? 'file' : fileKind(schema));
-  return earlier?.options.payloadFrom ? pendingField()
-    : kind ? fileField(files, kind === 'list', !earlier?.raw && !schema?.anyOf, earlier?.raw) : editor(schema, type?.example, earlier?.payload, files);
+  return earlier?.options.payloadFrom
+    ? pendingField()
+    : kind
+      ? fileField(files, kind === 'list', !earlier?.raw && !schema?.anyOf, earlier?.raw)
+      : editor(schema, type?.example, earlier?.payload, files);
 }
 
 /** The field for a payload that is nothing but a file, or a list of files. */
 function fileField(files, isList, isRequired, raw) {
   const [input, read, note] = fileControl('file', files, '', isList, isRequired);
   return {
-    element: h('div', { class: 'field' }, h('label', { for: 'file' }, isList ? 'Files' : 'File'), input, note, raw && h('span', { class: 'hint' },
-      `The copy keeps its input (${bytes(raw.size)}, ${essence(raw.mediaType)}) unless you choose a file.`)),
+    element: h(
+      'div',
+      { class: 'field' },
+      h('label', { for: 'file' }, isList ? 'Files' : 'File'),
+      input,
+      note,
+      raw &&
+        h('span', { class: 'hint' }, `The copy keeps its input (${bytes(raw.size)}, ${essence(raw.mediaType)}) unless you choose a file.`),
+    ),
     isFile: true,
     text: () => read() ?? 'null',
     mark: () => false,
@@ -169,7 +210,12 @@ function complaint(wrong, payload) {
   const unmarked = (wrong.errors ?? []).filter(error => !payload.mark(error.pointer ?? '', error.detail));
   return [
     problem(wrong),
-    unmarked.length > 0 && h('ul', null, unmarked.map(error => h('li', null, `${error.pointer ?? error.parameter ?? error.header ?? ''} ${error.detail}`))),
+    unmarked.length > 0 &&
+      h(
+        'ul',
+        null,
+        unmarked.map(error => h('li', null, `${error.pointer ?? error.parameter ?? error.header ?? ''} ${error.detail}`)),
+      ),
   ];
 }
 
@@ -184,10 +230,27 @@ function isSameJson(one, other) {
  * else with the example. An earlier payload that the form would change, such as a long number, begins as JSON.
  */
 function editor(schema, example, earlier, files) {
-  const first = indentedJson(earlier ?? JSON.stringify(example ?? (hasForm(schema) ? {} : skeleton(schema) ?? {})));
-  const area = h('textarea', { id: 'payload', class: 'json', rows: Math.min(16, first.split('\n').length + 2), spellcheck: 'false', value: first });
-  const raw = () => h('div', { class: 'field' }, h('label', { for: 'payload' }, 'Payload'), area,
-    files.size > 0 && h('span', { class: 'hint' }, `Each of these files is sent as long as its null stays in its place: ${fileNames([...files.values()])}.`));
+  const first = indentedJson(earlier ?? JSON.stringify(example ?? (hasForm(schema) ? {} : (skeleton(schema) ?? {}))));
+  const area = h('textarea', {
+    id: 'payload',
+    class: 'json',
+    rows: Math.min(16, first.split('\n').length + 2),
+    spellcheck: 'false',
+    value: first,
+  });
+  const raw = () =>
+    h(
+      'div',
+      { class: 'field' },
+      h('label', { for: 'payload' }, 'Payload'),
+      area,
+      files.size > 0 &&
+        h(
+          'span',
+          { class: 'hint' },
+          `Each of these files is sent as long as its null stays in its place: ${fileNames([...files.values()])}.`,
+        ),
+    );
   // An untouched copy keeps its bytes, without the indentation that was added for reading.
   const rawText = () => (earlier && area.value === first ? earlier : checkedJson(area.value));
   if (!hasForm(schema)) {
@@ -230,38 +293,104 @@ function optionFields(given) {
       read: () => control.value.trim() && parse(control.value.trim()),
     };
   };
-  const select = (id, options) => h('select', { id }, options.map(([value, text]) => h('option', { value }, text)));
+  const select = (id, options) =>
+    h(
+      'select',
+      { id },
+      options.map(([value, text]) => h('option', { value }, text)),
+    );
   const fields = {
-    timeout: field('Time limit in seconds', 'For the whole job, waiting and retries included.',
+    timeout: field(
+      'Time limit in seconds',
+      'For the whole job, waiting and retries included.',
       h('input', { id: 'timeout', type: 'number', min: 0, step: 'any' }),
-      given.timeout && milliseconds(given.timeout) / 1000, text => `PT${text}S`),
-    maxAttempts: field('Attempts at most', 'How often the job may be started.',
-      h('input', { id: 'attempts', type: 'number', min: 1, placeholder: 3 }), given.maxAttempts, Number),
-    labels: field('Labels', 'Such as team=search, with commas between them. The label name names the job.',
-      h('input', { id: 'labels' }), Object.entries(given.labels ?? {}).map(pair => pair.join('=')).join(', '), parseLabels),
-    workers: field('Machine', '', select('worker', [['', 'any free machine'], ...network.workerChoices(given.workers?.[0])]),
-      given.workers?.[0], id => [id]),
-    priority: field('Priority', '', select('priority', [['NORMAL', 'normal'], ['HIGH', 'high'], ['LOW', 'low']]), given.priority ?? 'NORMAL'),
-    delivery: field('If a worker is lost', '',
-      select('delivery', [['AT_LEAST_ONCE', 'run the job elsewhere'], ['AT_MOST_ONCE', 'fail, never run it twice']]),
-      given.delivery ?? 'AT_LEAST_ONCE'),
-    requirements: field('Requirements', 'On the machine, as JSON.', h('textarea', { id: 'requirements', class: 'json', spellcheck: 'false' }),
-      JSON.stringify(given.requirements), JSON.parse),
+      given.timeout && milliseconds(given.timeout) / 1000,
+      text => `PT${text}S`,
+    ),
+    maxAttempts: field(
+      'Attempts at most',
+      'How often the job may be started.',
+      h('input', { id: 'attempts', type: 'number', min: 1, placeholder: 3 }),
+      given.maxAttempts,
+      Number,
+    ),
+    labels: field(
+      'Labels',
+      'Such as team=search, with commas between them. The label name names the job.',
+      h('input', { id: 'labels' }),
+      Object.entries(given.labels ?? {})
+        .map(pair => pair.join('='))
+        .join(', '),
+      parseLabels,
+    ),
+    workers: field(
+      'Machine',
+      '',
+      select('worker', [['', 'any free machine'], ...network.workerChoices(given.workers?.[0])]),
+      given.workers?.[0],
+      id => [id],
+    ),
+    priority: field(
+      'Priority',
+      '',
+      select('priority', [
+        ['NORMAL', 'normal'],
+        ['HIGH', 'high'],
+        ['LOW', 'low'],
+      ]),
+      given.priority ?? 'NORMAL',
+    ),
+    delivery: field(
+      'If a worker is lost',
+      '',
+      select('delivery', [
+        ['AT_LEAST_ONCE', 'run the job elsewhere'],
+        ['AT_MOST_ONCE', 'fail, never run it twice'],
+      ]),
+      given.delivery ?? 'AT_LEAST_ONCE',
+    ),
+    requirements: field(
+      'Requirements',
+      'On the machine, as JSON.',
+      h('textarea', { id: 'requirements', class: 'json', spellcheck: 'false' }),
+      JSON.stringify(given.requirements),
+      JSON.parse,
+    ),
   };
   const givenWhere = test => Object.fromEntries(Object.entries(given).filter(([name]) => test(name)));
   const others = givenWhere(name => !fields[name]);
   const hasOthers = Object.keys(others).length > 0;
-  const further = field('Further options', 'Any other options of the API, such as callback, as a JSON object.',
-    h('textarea', { id: 'further', class: 'json', rows: 5, spellcheck: 'false' }), hasOthers ? JSON.stringify(others, null, 2) : '', JSON.parse);
-  const changes = () => Object.entries(fields).filter(([, one]) => one.isChanged()).map(([name, one]) => [name, one.read()]);
+  const further = field(
+    'Further options',
+    'Any other options of the API, such as callback, as a JSON object.',
+    h('textarea', { id: 'further', class: 'json', rows: 5, spellcheck: 'false' }),
+    hasOthers ? JSON.stringify(others, null, 2) : '',
+    JSON.parse,
+  );
+  const changes = () =>
+    Object.entries(fields)
+      .filter(([, one]) => one.isChanged())
+      .map(([name, one]) => [name, one.read()]);
   return {
-    element: h('details', { open: Boolean(given.requirements?.hard.length || given.workers || hasOthers) },
-      h('summary', null, 'Options'), h('div', { class: 'grid' }, [...Object.values(fields), further].map(one => one.element))),
+    element: h(
+      'details',
+      { open: Boolean(given.requirements?.hard.length || given.workers || hasOthers) },
+      h('summary', null, 'Options'),
+      h(
+        'div',
+        { class: 'grid' },
+        [...Object.values(fields), further].map(one => one.element),
+      ),
+    ),
     read: () => ({ ...givenWhere(name => fields[name]), ...further.read(), ...Object.fromEntries(changes()) }),
   };
 }
 
 function parseLabels(text) {
-  const pairs = text.split(',').map(one => one.trim()).filter(Boolean).map(one => one.split(/=(.*)/s));
+  const pairs = text
+    .split(',')
+    .map(one => one.trim())
+    .filter(Boolean)
+    .map(one => one.split(/=(.*)/s));
   return Object.fromEntries(pairs.map(([name, value]) => [name, value ?? '']));
 }

@@ -8,12 +8,28 @@ const MAX_CELL = 500;
 
 /** Draws the first rows and columns; draw makes the content of a cell from its text. */
 export function table([head = [], ...rows], draw = text => text) {
-  const row = (cells, name) => h('tr', null, cells.slice(0, MAX_COLUMNS).map(text =>
-    h(name, null, draw(text.length > MAX_CELL ? text.slice(0, MAX_CELL) + '…' : text))));
-  return h('div', null,
+  const row = (cells, name) =>
+    h(
+      'tr',
+      null,
+      cells.slice(0, MAX_COLUMNS).map(text => h(name, null, draw(text.length > MAX_CELL ? text.slice(0, MAX_CELL) + '…' : text))),
+    );
+  return h(
+    'div',
+    null,
     rows.length > MAX_ROWS && h('p', { class: 'quiet' }, `Only the first ${MAX_ROWS} rows are shown.`),
     head.length > MAX_COLUMNS && h('p', { class: 'quiet' }, `Only the first ${MAX_COLUMNS} columns are shown.`),
-    h('table', null, h('thead', null, row(head, 'th')), h('tbody', null, rows.slice(0, MAX_ROWS).map(cells => row(cells, 'td')))));
+    h(
+      'table',
+      null,
+      h('thead', null, row(head, 'th')),
+      h(
+        'tbody',
+        null,
+        rows.slice(0, MAX_ROWS).map(cells => row(cells, 'td')),
+      ),
+    ),
+  );
 }
 
 /** The rows of CSV (RFC 4180), up to one more than a table shows. */
@@ -39,6 +55,6 @@ export function recordRows(value) {
   }
   const records = value.slice(0, MAX_ROWS + 1);
   const names = [...new Set(records.flatMap(Object.keys))].slice(0, MAX_COLUMNS + 1);
-  const text = member => (typeof member === 'string' ? member : JSON.stringify(member) ?? '');
+  const text = member => (typeof member === 'string' ? member : (JSON.stringify(member) ?? ''));
   return [names, ...records.map(record => names.map(name => text(record[name])))];
 }

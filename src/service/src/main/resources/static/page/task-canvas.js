@@ -29,7 +29,11 @@ export function paint(canvas, scene) {
   // A failure among a thousand successes must not be painted over.
   const isFailed = box => box.bar.outcome === 'failed';
   [...boxes.filter(box => !isFailed(box)), ...boxes.filter(isFailed)].forEach(box => paintBar(pen, box, scene, colour));
-  paintFailOvers(pen, boxes.filter(box => box.bar.job === scene.traced), colour);
+  paintFailOvers(
+    pen,
+    boxes.filter(box => box.bar.job === scene.traced),
+    colour,
+  );
   pen.strokeStyle = colour('--text');
   for (const box of boxes.filter(one => one.bar.job === scene.selected?.job)) {
     pen.lineWidth = box.bar === scene.selected ? 2 : 1;
@@ -57,7 +61,7 @@ function paintGrid(pen, { lanes, range, width, origin }, bottom, colour) {
   pen.fillStyle = colour('--line');
   lanes.forEach(lane => pen.fillRect(0, lane.top + lane.height - 1, width, 1));
   for (const time of times) {
-    const x = Math.round((time - range.from) / (range.to - range.from) * (width - 2));
+    const x = Math.round(((time - range.from) / (range.to - range.from)) * (width - 2));
     const text = origin ? offset(time - origin, step) : timeOfDay(time, step);
     const textWidth = pen.measureText(text).width;
     pen.fillStyle = colour('--line');
@@ -68,7 +72,11 @@ function paintGrid(pen, { lanes, range, width, origin }, bottom, colour) {
 }
 
 function offset(time, step) {
-  const [size, unit] = [[3600000, 'h'], [60000, 'min'], [100, 's']].find(([least]) => step >= least) ?? [1, 'ms'];
+  const [size, unit] = [
+    [3600000, 'h'],
+    [60000, 'min'],
+    [100, 's'],
+  ].find(([least]) => step >= least) ?? [1, 'ms'];
   return time === 0 ? '0' : `${time / (unit === 's' ? 1000 : size)} ${unit}`;
 }
 
@@ -77,12 +85,12 @@ function timeOfDay(time, step) {
   return step >= 86400000
     ? date.toLocaleDateString([], { month: 'short', day: 'numeric' })
     : date.toLocaleTimeString([], {
-      hourCycle: 'h23',
-      hour: '2-digit',
-      minute: '2-digit',
-      second: step < 60000 ? '2-digit' : undefined,
-      fractionalSecondDigits: step < 100 ? 3 : step < 1000 ? 1 : undefined,
-    });
+        hourCycle: 'h23',
+        hour: '2-digit',
+        minute: '2-digit',
+        second: step < 60000 ? '2-digit' : undefined,
+        fractionalSecondDigits: step < 100 ? 3 : step < 1000 ? 1 : undefined,
+      });
 }
 
 /** Colour is not the only sign: a running bar is hollow, a waiting one thin, and a failed one ends in a cross. */

@@ -18,8 +18,18 @@ const HEIGHT_GOAL = 400;
 const MIN_BAR = 2;
 
 const SECOND = 1000;
-const TICK_STEPS = [1, 2, 5, 10, 20, 50, 100, 200, 500,
-  ...[1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10800, 21600, 43200, 86400].map(seconds => seconds * SECOND)];
+const TICK_STEPS = [
+  1,
+  2,
+  5,
+  10,
+  20,
+  50,
+  100,
+  200,
+  500,
+  ...[1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10800, 21600, 43200, 86400].map(seconds => seconds * SECOND),
+];
 
 const OUTCOMES = { SUCCEEDED: 'succeeded', CANCELLED: 'stopped', HANDED_BACK: 'stopped', NOT_BEGUN: 'stopped' };
 
@@ -39,8 +49,14 @@ export function attemptBars(job, bids = []) {
     load: bids.find(bid => bid.award === attempt.award && bid.worker === attempt.worker)?.load,
     start: Date.parse(attempt.awardedAt),
     end: Date.parse(attempt.endedAt ?? job.finishedAt) || Infinity,
-    outcome: attempt.end === 'SUCCEEDED' && job.children ? 'split'
-      : attempt.end ? OUTCOMES[attempt.end] ?? 'failed' : job.finishedAt ? 'stopped' : 'running',
+    outcome:
+      attempt.end === 'SUCCEEDED' && job.children
+        ? 'split'
+        : attempt.end
+          ? (OUTCOMES[attempt.end] ?? 'failed')
+          : job.finishedAt
+            ? 'stopped'
+            : 'running',
   }));
   bars.forEach((bar, place) => Object.assign(bar, { previous: bars[place - 1], next: bars[place + 1] }));
   return bars;
@@ -59,11 +75,18 @@ export function inSlots(bars) {
   runs.forEach(bar => (bar.start = Date.parse(bar.attempt.awardedAt)));
   for (const group of Map.groupBy(runs, bar => `${bar.machine} ${bar.job.type}`).values()) {
     // The load of a busy worker has a slot for each job that it holds, so only one with room has the true number.
-    const slots = group.reduce((most, { load }) => (load.running < load.slots ? Math.max(most, load.slots) : most), 0)
-      || group.reduce((least, { load }) => Math.min(least, load.slots), Infinity);
+    const slots =
+      group.reduce((most, { load }) => (load.running < load.slots ? Math.max(most, load.slots) : most), 0) ||
+      group.reduce((least, { load }) => Math.min(least, load.slots), Infinity);
     const freeAt = Array(Math.min(slots, group.length)).fill(-Infinity);
     for (const bar of group.sort((one, other) => one.end - other.end || one.start - other.start)) {
-      const [free] = freeAt.splice(Math.max(0, freeAt.findLastIndex(time => time <= bar.start)), 1);
+      const [free] = freeAt.splice(
+        Math.max(
+          0,
+          freeAt.findLastIndex(time => time <= bar.start),
+        ),
+        1,
+      );
       bar.start = Math.max(bar.start, free);
       freeAt.push(bar.end);
     }
@@ -78,7 +101,13 @@ export function waitBars(job) {
   const ends = [...attempts.map(bar => bar.start), Date.parse(job.finishedAt) || Infinity];
   return starts
     .map((start, place) => ({
-      key: `${job.id} wait ${place}`, job, machine: job.requester, machineName: job.requesterName, start, end: ends[place], outcome: 'waiting',
+      key: `${job.id} wait ${place}`,
+      job,
+      machine: job.requester,
+      machineName: job.requesterName,
+      start,
+      end: ends[place],
+      outcome: 'waiting',
     }))
     .filter((bar, place) => place === 0 || (bar.start < bar.end && attempts[place - 1].outcome !== 'succeeded'));
 }
@@ -101,8 +130,9 @@ export function stack(bars, machines, first) {
     lane.bars.push(bar);
   }
   const name = lane => peerName(lane.name, lane.id);
-  return [...lanes.values()].sort((one, other) =>
-    (other.id === first) - (one.id === first) || name(one).localeCompare(name(other), 'en', { numeric: true }));
+  return [...lanes.values()].sort(
+    (one, other) => (other.id === first) - (one.id === first) || name(one).localeCompare(name(other), 'en', { numeric: true }),
+  );
 }
 
 /** From the first start to the last end. */

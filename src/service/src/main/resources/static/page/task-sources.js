@@ -23,7 +23,13 @@ const MINUTE = 60000;
 const IDLE = 2 * MINUTE;
 
 /** In minutes; the empty one is the latest activity. */
-const PERIODS = [['', 'latest activity'], ['1', 'last minute'], ['15', 'last 15 minutes'], ['60', 'last hour'], ['1440', 'last 24 hours']];
+const PERIODS = [
+  ['', 'latest activity'],
+  ['1', 'last minute'],
+  ['15', 'last 15 minutes'],
+  ['60', 'last hour'],
+  ['1440', 'last 24 hours'],
+];
 
 /** The jobs of one list of the API, as bars. It holds the newest MAX_JOBS of those that were read. */
 class JobList {
@@ -60,7 +66,10 @@ class JobList {
     }
     // Sorting is too slow for each new job.
     if (this.#jobs.size > MAX_JOBS + PAGE_FURTHER) {
-      [...this.#jobs.keys()].sort().slice(0, -MAX_JOBS).forEach(old => this.#jobs.delete(old));
+      [...this.#jobs.keys()]
+        .sort()
+        .slice(0, -MAX_JOBS)
+        .forEach(old => this.#jobs.delete(old));
     }
   }
 
@@ -144,15 +153,23 @@ export function showRecentWork(element, period, signal) {
   });
   const note = h('p', { class: 'hint' });
   // A child that a retry has kept is in the lists of both parents.
-  const allBars = () => [...new Map([jobs, ...[...parents.values()].map(one => one.children)]
-    .flatMap(list => list.bars).map(bar => [bar.key, bar])).values()];
-  const draw = paced(() => {
-    const bars = inSlots(allBars());
-    latestStart = startOfLatestActivity(bars);
-    element.hidden = !bars.length;
-    stream.show(bars, network.machines.filter(one => one.load));
-    render(note, jobs.size >= MAX_JOBS && `The timeline has only the latest ${count(MAX_JOBS)} jobs.`);
-  }, DRAW_PAUSE, signal);
+  const allBars = () => [
+    ...new Map([jobs, ...[...parents.values()].map(one => one.children)].flatMap(list => list.bars).map(bar => [bar.key, bar])).values(),
+  ];
+  const draw = paced(
+    () => {
+      const bars = inSlots(allBars());
+      latestStart = startOfLatestActivity(bars);
+      element.hidden = !bars.length;
+      stream.show(
+        bars,
+        network.machines.filter(one => one.load),
+      );
+      render(note, jobs.size >= MAX_JOBS && `The timeline has only the latest ${count(MAX_JOBS)} jobs.`);
+    },
+    DRAW_PAUSE,
+    signal,
+  );
   const isInRange = time => time > (Number(period) > 0 ? from() : startOfLatestActivity(allBars())) - IDLE;
 
   const readJobs = serial(async () => {
@@ -185,12 +202,16 @@ export function showRecentWork(element, period, signal) {
 
   element.hidden = true;
   element.append(h('div', { class: 'heading' }, h('h2', null, 'Timeline'), periodChoice(period, choose)), stream.element, note);
-  updates.addEventListener('job', event => {
-    if (event.detail.attempts.length || event.detail.children) {
-      jobs.put(event.detail);
-      draw();
-    }
-  }, { signal });
+  updates.addEventListener(
+    'job',
+    event => {
+      if (event.detail.attempts.length || event.detail.children) {
+        jobs.put(event.detail);
+        draw();
+      }
+    },
+    { signal },
+  );
   updates.addEventListener('reload', readJobs, { signal });
   network.addEventListener('change', draw, { signal });
   every(CHILDREN_PAUSE, signal, readChildren);
@@ -198,9 +219,16 @@ export function showRecentWork(element, period, signal) {
 }
 
 function periodChoice(period, choose) {
-  return h('label', { class: 'filter period' }, h('span', null, 'Time'),
-    h('select', { onchange: event => choose(event.target.value) },
-      PERIODS.map(([minutes, text]) => h('option', { value: minutes, selected: minutes === period }, text))));
+  return h(
+    'label',
+    { class: 'filter period' },
+    h('span', null, 'Time'),
+    h(
+      'select',
+      { onchange: event => choose(event.target.value) },
+      PERIODS.map(([minutes, text]) => h('option', { value: minutes, selected: minutes === period }, text)),
+    ),
+  );
 }
 
 /** Shows the children of a job in an element. The stream of all jobs leaves children out, so they are polled. */

@@ -20,7 +20,14 @@ const HINT = matchMedia('(pointer: coarse)').matches
   : 'Point at a bar or use the arrow keys for details. Drag to zoom.';
 
 const DARK = matchMedia('(prefers-color-scheme: dark)');
-const OUTCOME_COLOURS = { succeeded: '--good', running: '--accent', failed: '--bad', split: '--quiet', stopped: '--quiet', waiting: '--quiet' };
+const OUTCOME_COLOURS = {
+  succeeded: '--good',
+  running: '--accent',
+  failed: '--bad',
+  split: '--quiet',
+  stopped: '--quiet',
+  waiting: '--quiet',
+};
 
 export class TaskStream {
   element;
@@ -44,7 +51,12 @@ export class TaskStream {
    *   out what the page of a job says anyway. "targetOf" gives the name and the path of the view that a job leads to.
    */
   constructor(signal, options = {}) {
-    this.#options = { range: extent, targetOf: job => [job.labels?.name ?? job.type, 'jobs/' + job.id], ...options, isClock: Boolean(options.range) };
+    this.#options = {
+      range: extent,
+      targetOf: job => [job.labels?.name ?? job.type, 'jobs/' + job.id],
+      ...options,
+      isClock: Boolean(options.range),
+    };
     this.#canvas = h('canvas', {
       tabindex: 0,
       role: 'application',
@@ -55,10 +67,13 @@ export class TaskStream {
       onpointerup: event => this.#onRelease(event),
       onpointercancel: () => (this.#brush = null),
     });
-    this.element = h('figure', { class: 'task-stream' },
+    this.element = h(
+      'figure',
+      { class: 'task-stream' },
       h('div', { class: 'key' }, this.#legend, this.#zoomButtons),
       h('div', { class: 'plot' }, this.#names, h('div', null, this.#canvas)),
-      this.#details);
+      this.#details,
+    );
     this.#redraw = paced(() => this.#draw(), 30, signal);
     const sizes = new ResizeObserver(this.#redraw);
     sizes.observe(this.#canvas.parentElement);
@@ -105,15 +120,23 @@ export class TaskStream {
     const { isClock, isByType } = this.#options;
     this.#placed = place(this.#lanes, range, width, now());
     const bars = this.#boxes().map(box => box.bar);
-    render(this.#names, this.#placed.map(lane => laneName(lane, this.#options.isOneJob)));
+    render(
+      this.#names,
+      this.#placed.map(lane => laneName(lane, this.#options.isOneJob)),
+    );
     render(this.#legend, this.#legendOf(bars));
-    render(this.#zoomButtons,
+    render(
+      this.#zoomButtons,
       this.#zoomed && h('button', { type: 'button', class: 'link', 'data-key': 'all', onclick: () => this.#resetFromButton() }, 'Show all'),
       h('button', { type: 'button', 'data-key': 'out', 'aria-label': 'Zoom out', onclick: () => this.#zoomBy(2) }, '−'),
-      h('button', { type: 'button', 'data-key': 'in', 'aria-label': 'Zoom in', onclick: () => this.#zoomBy(0.5) }, '+'));
-    render(this.#details, this.#selected
-      ? this.#describe(this.#selected)
-      : h('span', { class: 'quiet' }, bars.length ? HINT : 'No machine worked on a job of this peer in this time.'));
+      h('button', { type: 'button', 'data-key': 'in', 'aria-label': 'Zoom in', onclick: () => this.#zoomBy(0.5) }, '+'),
+    );
+    render(
+      this.#details,
+      this.#selected
+        ? this.#describe(this.#selected)
+        : h('span', { class: 'quiet' }, bars.length ? HINT : 'No machine worked on a job of this peer in this time.'),
+    );
     paint(this.#canvas, {
       lanes: this.#placed,
       range,
@@ -138,12 +161,16 @@ export class TaskStream {
 
   /** Names only what is in the picture. */
   #legendOf(bars) {
-    const entry = (text, shape, colour) => h('li', { 'data-shape': shape, style: { '--tone': colour.startsWith('--') ? `var(${colour})` : colour } }, text);
+    const entry = (text, shape, colour) =>
+      h('li', { 'data-shape': shape, style: { '--tone': colour.startsWith('--') ? `var(${colour})` : colour } }, text);
     const { isByType } = this.#options;
     const outcomes = new Set(bars.map(bar => bar.outcome));
     const working = isByType ? bars.filter(bar => bar.outcome === 'succeeded' || bar.outcome === 'running') : [];
     return [
-      [...new Set(working.map(bar => bar.job.type))].sort().slice(0, MAX_LEGEND).map(type => entry(type, 'succeeded', typeColour(type))),
+      [...new Set(working.map(bar => bar.job.type))]
+        .sort()
+        .slice(0, MAX_LEGEND)
+        .map(type => entry(type, 'succeeded', typeColour(type))),
       Object.entries(OUTCOME_COLOURS)
         .filter(([outcome]) => outcomes.has(outcome) && !(isByType && outcome === 'succeeded'))
         .map(([outcome, colour]) => entry(outcome, outcome, isByType && outcome === 'running' ? '--quiet' : colour)),
@@ -189,7 +216,7 @@ export class TaskStream {
     const { from, to } = this.#range();
     const bar = this.#selected;
     const middle = bar ? (Math.max(bar.start, from) + Math.min(bar.end, to)) / 2 : (from + to) / 2;
-    this.#zoomTo({ from: middle - factor * (to - from) / 2, to: middle + factor * (to - from) / 2 });
+    this.#zoomTo({ from: middle - (factor * (to - from)) / 2, to: middle + (factor * (to - from)) / 2 });
   }
 
   /** The button disappears, so the focus needs another place. */
@@ -268,7 +295,7 @@ export class TaskStream {
     this.#brush = null;
     if (right - left >= MIN_DRAG) {
       const { from, to } = this.#range();
-      const time = x => from + (to - from) * x / this.#canvas.clientWidth;
+      const time = x => from + ((to - from) * x) / this.#canvas.clientWidth;
       this.#zoomTo({ from: time(left), to: time(right) });
       return;
     }
@@ -281,13 +308,20 @@ export class TaskStream {
 }
 
 /** Hue and lightness come from the name, so a type has the same colour at each visit. Red is left to failures. */
-const typeColour = type => `oklch(${(DARK.matches ? 64 : 38) + hash(type) % 3 * 10}% 0.13 ${70 + hash(type) % 260})`;
+const typeColour = type => `oklch(${(DARK.matches ? 64 : 38) + (hash(type) % 3) * 10}% 0.13 ${70 + (hash(type) % 260)})`;
 
 const endOf = bar => (bar.attempt?.end && bar.attempt.end !== 'SUCCEEDED' ? words(bar.attempt.end) : bar.outcome);
 
 function laneName({ id, name, height, boxes }, isOneJob) {
   const number = outcome => boxes.filter(box => box.bar.outcome === outcome).length;
-  const counts = [['failed', number('failed')], ['done', number('succeeded') + number('split')]].filter(([, amount]) => amount);
-  return h('li', { 'data-key': id, style: { height: `${height}px` } }, machine(id, name),
-    !isOneJob && h('span', { class: 'quiet' }, counts.map(([text, amount]) => `${count(amount)} ${text}`).join(', ')));
+  const counts = [
+    ['failed', number('failed')],
+    ['done', number('succeeded') + number('split')],
+  ].filter(([, amount]) => amount);
+  return h(
+    'li',
+    { 'data-key': id, style: { height: `${height}px` } },
+    machine(id, name),
+    !isOneJob && h('span', { class: 'quiet' }, counts.map(([text, amount]) => `${count(amount)} ${text}`).join(', ')),
+  );
 }

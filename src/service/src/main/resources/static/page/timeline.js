@@ -64,7 +64,13 @@ export function steps(job, received) {
     } else if (event.kind === 'FAILED_OVER') {
       shown.push(failOver(job, event));
     } else if (event.kind === 'AWARDED') {
-      shown.push(attempt(job, event, all.some(one => one.kind === 'PAYLOAD_SENT' && one.award === event.award)));
+      shown.push(
+        attempt(
+          job,
+          event,
+          all.some(one => one.kind === 'PAYLOAD_SENT' && one.award === event.award),
+        ),
+      );
     } else if (event.kind === 'CONTACT_CHANGED') {
       shown.push(step(job, event, [machine(event.worker, event.workerName), ' ', contactText(event.contact, event.heardAt)]));
     } else if (event.kind === 'FANNED_OUT') {
@@ -84,11 +90,20 @@ const PROTOCOL = ['offer', 'bids', 'dial', 'send', 'fail over', 'broadcast'];
 
 /** The six steps of the protocol, which explain the numbers in the history. Those that the job has not taken are grey. */
 export function protocol(events) {
-  return h('ol', { class: 'protocol', 'aria-label': 'The steps of the protocol' }, PROTOCOL.map((name, place) => {
-    const isTaken = events.some(event => event?.step === place + 1);
-    return h('li', { class: !isTaken && 'untaken' }, h('span', { class: 'step-number' }, place + 1), name,
-      !isTaken && h('span', { class: 'unseen' }, ', not taken'));
-  }));
+  return h(
+    'ol',
+    { class: 'protocol', 'aria-label': 'The steps of the protocol' },
+    PROTOCOL.map((name, place) => {
+      const isTaken = events.some(event => event?.step === place + 1);
+      return h(
+        'li',
+        { class: !isTaken && 'untaken' },
+        h('span', { class: 'step-number' }, place + 1),
+        name,
+        !isTaken && h('span', { class: 'unseen' }, ', not taken'),
+      );
+    }),
+  );
 }
 
 /** The step of an attempt that is over tells how it has ended, so it has the time of that end. */
@@ -112,16 +127,22 @@ function chronological(events) {
 function step(job, event, title, { tone, body, numbers = event.step } = {}) {
   const after = Date.parse(event.at) - Date.parse(job.submittedAt);
   const time = event.kind === 'SUBMITTED' ? clock(event.at) : `${after < 0 ? '\u2212' : '+'}${span(Math.abs(after))}`;
-  return h('li', { 'data-tone': tone, 'data-key': event.sequence },
-    numbers && h('span', { class: 'step-number', title: `Step ${numbers} of the protocol` }, h('span', { class: 'unseen' }, 'Step '), numbers),
+  return h(
+    'li',
+    { 'data-tone': tone, 'data-key': event.sequence },
+    numbers &&
+      h('span', { class: 'step-number', title: `Step ${numbers} of the protocol` }, h('span', { class: 'unseen' }, 'Step '), numbers),
     h('div', { class: 'title' }, h('span', null, title), h('time', { datetime: event.at, title: event.at }, time)),
-    body);
+    body,
+  );
 }
 
 function offer(job, event) {
   const to = event.recipients ? ` to ${plural(event.recipients, 'machine')}` : '';
   return event.earlier
-    ? step(job, event, `An earlier offer${to} had won a slot`, { body: h('p', { class: 'quiet' }, 'The job could take that slot without a new offer.') })
+    ? step(job, event, `An earlier offer${to} had won a slot`, {
+        body: h('p', { class: 'quiet' }, 'The job could take that slot without a new offer.'),
+      })
     : step(job, event, `Offered${to}`);
 }
 
@@ -141,42 +162,94 @@ function answers(job, all) {
   const title = [bids && `${plural(bids, 'machine')} bid`, bids < events.length && `${plural(events.length - bids, 'machine')} refused`];
   const said = event => (event.slots ? `: ${plural(event.slots, 'slot')}` : `: ${event.detail || words(event.reason)}`);
   return step(job, all[0], title.filter(Boolean).join(', '), {
-    body: h('ul', { class: 'answered' }, events.map(event =>
-      h('li', { class: !event.slots && 'refused' }, machine(event.worker, event.workerName), said(event), event.earlier && ' (before this job came)'))),
+    body: h(
+      'ul',
+      { class: 'answered' },
+      events.map(event =>
+        h(
+          'li',
+          { class: !event.slots && 'refused' },
+          machine(event.worker, event.workerName),
+          said(event),
+          event.earlier && ' (before this job came)',
+        ),
+      ),
+    ),
   });
 }
 
 function failOver(job, event) {
   const next = machine(event.worker, event.workerName);
-  return step(job, event, event.previousWorker === event.worker
-    ? [h('strong', null, 'Retry. '), next, ' gets the job again']
-    : [h('strong', null, 'Fail-over. '), 'From ', machine(event.previousWorker, event.previousWorkerName), ' to ', next]);
+  return step(
+    job,
+    event,
+    event.previousWorker === event.worker
+      ? [h('strong', null, 'Retry. '), next, ' gets the job again']
+      : [h('strong', null, 'Fail-over. '), 'From ', machine(event.previousWorker, event.previousWorkerName), ' to ', next],
+  );
 }
 
 /** The machines that were considered for an attempt, the chosen one first. */
 function considered(bids) {
-  return h('div', { class: 'scroll' }, h('table', { class: 'answers' },
-    h('thead', null, h('tr', null, h('th', null, 'Machine'), h('th', { class: 'number', title: 'Time from the award to the result' }, 'Expected'),
-      h('th', { class: 'load' }, 'Load'), h('th', null, 'Verdict'))),
-    h('tbody', null, bids.map(bid => h('tr', { class: bid.verdict === 'CHOSEN' ? 'chosen' : '' },
-      h('td', null, machine(bid.worker, bid.workerName)),
-      h('td', { class: 'number' }, bid.score ? span(bid.score * 1000) : 'unknown'),
-      h('td', { class: 'load' }, bid.load.running ? `${plural(bid.load.running, 'job')} running` : 'idle'),
-      h('td', null, VERDICT_TEXT[bid.verdict]))))));
+  return h(
+    'div',
+    { class: 'scroll' },
+    h(
+      'table',
+      { class: 'answers' },
+      h(
+        'thead',
+        null,
+        h(
+          'tr',
+          null,
+          h('th', null, 'Machine'),
+          h('th', { class: 'number', title: 'Time from the award to the result' }, 'Expected'),
+          h('th', { class: 'load' }, 'Load'),
+          h('th', null, 'Verdict'),
+        ),
+      ),
+      h(
+        'tbody',
+        null,
+        bids.map(bid =>
+          h(
+            'tr',
+            { class: bid.verdict === 'CHOSEN' ? 'chosen' : '' },
+            h('td', null, machine(bid.worker, bid.workerName)),
+            h('td', { class: 'number' }, bid.score ? span(bid.score * 1000) : 'unknown'),
+            h('td', { class: 'load' }, bid.load.running ? `${plural(bid.load.running, 'job')} running` : 'idle'),
+            h('td', null, VERDICT_TEXT[bid.verdict]),
+          ),
+        ),
+      ),
+    ),
+  );
 }
 
 /** The attempt of a parent only makes its children, so its success says nothing about the job. */
 export const attemptTone = ({ end }, job) => (!end ? 'now' : end !== 'SUCCEEDED' ? 'bad' : job.children ? null : 'good');
 
-const contactText = (contact, since) => ({
-  SILENT: since && `has been silent since ${clock(since)}`,
-  LOST: since && `was lost, and has been silent since ${clock(since)}`,
-  RESULT_WAITING: 'keeps the result until the requester has room for it',
-})[contact] ?? 'works on it';
+const contactText = (contact, since) =>
+  ({
+    SILENT: since && `has been silent since ${clock(since)}`,
+    LOST: since && `was lost, and has been silent since ${clock(since)}`,
+    RESULT_WAITING: 'keeps the result until the requester has room for it',
+  })[contact] ?? 'works on it';
 
-export const attemptTitle = ({ worker, workerName, startedAt, end, contact, silentSince }, job) => [machine(worker, workerName), ' ',
-  end === 'DECLINED' && startedAt ? 'could not continue the job' : end === 'SUCCEEDED' && job.children ? 'split the job into children'
-    : end ? END_TEXT[end] ?? words(end) : startedAt ? contactText(contact, silentSince) : 'was chosen and is being dialled'];
+export const attemptTitle = ({ worker, workerName, startedAt, end, contact, silentSince }, job) => [
+  machine(worker, workerName),
+  ' ',
+  end === 'DECLINED' && startedAt
+    ? 'could not continue the job'
+    : end === 'SUCCEEDED' && job.children
+      ? 'split the job into children'
+      : end
+        ? (END_TEXT[end] ?? words(end))
+        : startedAt
+          ? contactText(contact, silentSince)
+          : 'was chosen and is being dialled',
+];
 
 function attempt(job, event, isSent) {
   const bids = (job.bids ?? []).filter(bid => bid.award === event.award);
@@ -186,9 +259,14 @@ function attempt(job, event, isSent) {
     tone: attemptTone(made ?? event, job),
     numbers: isSent ? '3, 4' : event.step,
     body: [
-      h('p', null, CHOICE_TEXT[event.choice], event.reusedSlot && ' An earlier job had freed the slot.',
+      h(
+        'p',
+        null,
+        CHOICE_TEXT[event.choice],
+        event.reusedSlot && ' An earlier job had freed the slot.',
         isSent && ' It was dialled, confirmed the slot and was sent the payload.',
-        made && [' ', isOver ? 'It had the job for ' : 'It has had the job for ', duration(made.awardedAt, made.endedAt), '.']),
+        made && [' ', isOver ? 'It had the job for ' : 'It has had the job for ', duration(made.awardedAt, made.endedAt), '.'],
+      ),
       // The errors of the attempts that have started are at the top of the page.
       isOver && !startedAttempts(job).includes(made) && h('p', { class: 'quiet' }, made.detail),
       bids.length > 1 && h('details', null, h('summary', null, `Compare the ${bids.length} machines`), considered(bids)),

@@ -55,7 +55,7 @@ class Updates extends EventTarget {
 
   /** A broken stream does not say why: the peer may be gone, or the login may have ended. */
   async #check() {
-    if (await this.#probe() !== 401) {
+    if ((await this.#probe()) !== 401) {
       this.#open();
     }
   }
@@ -70,7 +70,10 @@ class Updates extends EventTarget {
 
   /** Finds out whether the peer answers, and gives the status of the answer. */
   async #probe() {
-    const status = await get('session', {}, AbortSignal.timeout(PROBE_LIMIT)).then(() => 200, problem => problem.status);
+    const status = await get('session', {}, AbortSignal.timeout(PROBE_LIMIT)).then(
+      () => 200,
+      problem => problem.status,
+    );
     this.#setOnline(status === 200 || status === 401);
     return status;
   }

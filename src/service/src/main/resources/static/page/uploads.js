@@ -9,10 +9,17 @@ const MAX_NAMED = 10;
 
 export const placeOf = name => '/' + name.replaceAll('~', '~0').replaceAll('/', '~1');
 
-const stepsOf = place => place.split('/').slice(1).map(step => step.replaceAll('~1', '/').replaceAll('~0', '~'));
+const stepsOf = place =>
+  place
+    .split('/')
+    .slice(1)
+    .map(step => step.replaceAll('~1', '/').replaceAll('~0', '~'));
 
-export const fileNames = files => files.slice(0, MAX_NAMED).map(file => `${file.name} (${file.gone ? 'no longer stored' : bytes(file.size)})`).join(', ')
-  + (files.length > MAX_NAMED ? ` and ${files.length - MAX_NAMED} more` : '');
+export const fileNames = files =>
+  files
+    .slice(0, MAX_NAMED)
+    .map(file => `${file.name} (${file.gone ? 'no longer stored' : bytes(file.size)})`)
+    .join(', ') + (files.length > MAX_NAMED ? ` and ${files.length - MAX_NAMED} more` : '');
 
 /** An input that keeps its file or list in the map, what reads its JSON (undefined without a file), and a line that names the files. */
 export function fileControl(id, files, place, isList, isRequired) {
@@ -31,8 +38,15 @@ export function fileControl(id, files, place, isList, isRequired) {
   function draw() {
     const own = places().map(one => files.get(one));
     input.required = own.length ? own.some(file => file.gone) : isRequired;
-    render(note, own.length > 0 && [own[0].digest && 'From the original: ', fileNames(own), ' ',
-      h('button', { type: 'button', class: 'link', onclick: remove }, 'Remove')]);
+    render(
+      note,
+      own.length > 0 && [
+        own[0].digest && 'From the original: ',
+        fileNames(own),
+        ' ',
+        h('button', { type: 'button', class: 'link', onclick: remove }, 'Remove'),
+      ],
+    );
   }
   draw();
   return [input, () => (places().length ? JSON.stringify(isList ? places().map(() => null) : null) : undefined), note];
@@ -55,13 +69,18 @@ export function multipart(json, entries, isPlain) {
   const quoted = text => `"${text.replace(/["\\\r\n]/g, '_')}"`;
   const head = name => `--${boundary}\r\nContent-Disposition: form-data; name=${quoted(name)}`;
   const textPart = (name, text) => [head(name), '\r\n\r\n', text, '\r\n'];
-  const filePart = (name, file) => [head(name), `; filename=${quoted(file.name)}\r\nContent-Type: ${file.mediaType || file.type || 'application/octet-stream'}\r\n`,
-    file.digest ? `Grapevine-Digest: ${file.digest}\r\n\r\n` : ['\r\n', file], '\r\n'];
+  const filePart = (name, file) => [
+    head(name),
+    `; filename=${quoted(file.name)}\r\nContent-Type: ${file.mediaType || file.type || 'application/octet-stream'}\r\n`,
+    file.digest ? `Grapevine-Digest: ${file.digest}\r\n\r\n` : ['\r\n', file],
+    '\r\n',
+  ];
   const files = new Map(entries);
-  const fieldParts = ([name, values]) => [values].flat().map((value, index) => {
-    const file = files.get(placeOf(name)) ?? files.get(`${placeOf(name)}/${index}`);
-    return file ? filePart(name, file) : textPart(name, typeof value === 'string' ? value : JSON.stringify(value));
-  });
+  const fieldParts = ([name, values]) =>
+    [values].flat().map((value, index) => {
+      const file = files.get(placeOf(name)) ?? files.get(`${placeOf(name)}/${index}`);
+      return file ? filePart(name, file) : textPart(name, typeof value === 'string' ? value : JSON.stringify(value));
+    });
   const parts = isPlain
     ? Object.entries(JSON.parse(json)).map(fieldParts)
     : [textPart('$', json), entries.map(([place, file]) => filePart(place ? stepsOf(place).map(encodeURIComponent).join('/') : '$', file))];

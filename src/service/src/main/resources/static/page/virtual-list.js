@@ -34,7 +34,10 @@ export class VirtualList {
   set items(items) {
     const active = this.#items[this.#active]?.id;
     this.#items = items;
-    this.#active = Math.max(0, items.findIndex(item => item.id === active));
+    this.#active = Math.max(
+      0,
+      items.findIndex(item => item.id === active),
+    );
     this.draw();
   }
 
@@ -59,7 +62,10 @@ export class VirtualList {
       places.add(this.#active);
     }
     this.element.style.height = `${this.#items.length * height}px`;
-    render(this.element, [...places].sort((one, other) => one - other).map(place => this.#listItem(place, height)));
+    render(
+      this.element,
+      [...places].sort((one, other) => one - other).map(place => this.#listItem(place, height)),
+    );
     if (last === this.#items.length) {
       this.#reachedEnd();
     }
@@ -68,14 +74,18 @@ export class VirtualList {
   #listItem(place, height) {
     const controls = [this.#row(this.#items[place])].flat();
     controls.forEach(control => control.setAttribute('tabindex', place === this.#active ? 0 : -1));
-    return h('div', {
-      role: 'listitem',
-      'data-key': this.#items[place].id,
-      'data-place': place,
-      'aria-posinset': place + 1,
-      'aria-setsize': this.#items.length,
-      style: { transform: `translateY(${place * height}px)` },
-    }, controls);
+    return h(
+      'div',
+      {
+        role: 'listitem',
+        'data-key': this.#items[place].id,
+        'data-place': place,
+        'aria-posinset': place + 1,
+        'aria-setsize': this.#items.length,
+        style: { transform: `translateY(${place * height}px)` },
+      },
+      controls,
+    );
   }
 
   /** Phones have higher rows. */
