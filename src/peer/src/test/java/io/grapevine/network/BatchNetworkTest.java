@@ -71,7 +71,9 @@ class BatchNetworkTest {
     assertThat(job.status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(client.progress(batch).succeeded()).isEqualTo(2_000);
     assertThat(workersOf(requester, batch)).hasSize(3);
-    assertThat(requester.coordination.store().list(all()).jobs()).map(Job::id).containsExactly(batch);
+    assertThat(requester.coordination.store().list(all()).jobs())
+        .map(Job::id)
+        .containsExactly(batch);
     assertThat(client.results(batch)).isEqualTo(lines);
     List<Integer> order = List.copyOf(lines.keySet());
     assertThat(client.results(batch, order.get(999)).keySet())

@@ -18,6 +18,7 @@ import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.jobs.StoredJobs;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.storage.sql.TestSql;
 import io.grapevine.testing.WebhookReceiver;
 import io.grapevine.work.http.AllowedTarget;
 import io.grapevine.work.http.TargetPolicy;
@@ -214,10 +215,13 @@ class CallbackSenderTest {
             rows -> {
               for (int i = 0; i < CallbackSender.PENDING_PER_CLIENT; i++) {
                 rows.add(
-                    "INSERT INTO callbacks VALUES (?, ?, 'ada', 'a', 'PENDING', 1, NULL, NULL, ?)",
-                    i,
-                    StoredJobs.SELF.toString(),
-                    Long.MAX_VALUE);
+                    TestSql.of(
+                        rows,
+                        "INSERT INTO callbacks VALUES (?, ?, 'ada', 'a', 'PENDING', 1, NULL, NULL,"
+                            + " ?)",
+                        i,
+                        StoredJobs.SELF.toString(),
+                        Long.MAX_VALUE));
               }
             })
         .join();

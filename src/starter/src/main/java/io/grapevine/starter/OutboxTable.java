@@ -133,12 +133,17 @@ final class OutboxTable {
         JsonMapper.shared()
             .writeValueAsBytes(
                 new Stored(EventCodec.VERSION, EventCodec.encode(entry), key, hasFiles));
-    sql.sql("INSERT INTO " + NAME + " (id, store_id, job_key, job, payload) VALUES (?, ?, ?, ?, ?)")
-        .params(
-            id,
-            storeId,
-            digest(key == null ? id : key.value()),
-            job,
+    sql.sql(
+            "INSERT INTO "
+                + NAME
+                + " (id, store_id, job_key, job, payload) VALUES (:id, :store, :key, :job,"
+                + " :payload)")
+        .param("id", id)
+        .param("store", storeId)
+        .param("key", digest(key == null ? id : key.value()))
+        .param("job", job)
+        .param(
+            "payload",
             hasFiles ? PackedContent.pack(payload, Integer.MAX_VALUE) : payload.bytes().array())
         .update();
   }
@@ -158,8 +163,10 @@ final class OutboxTable {
 
   /** The ids of the next {@link #PAGE} jobs, oldest first; from the beginning for null. */
   List<JobId> idsAfter(@Nullable JobId last) {
-    return sql.sql("SELECT id FROM " + NAME + " WHERE store_id = ? AND id > ? ORDER BY id")
-        .params(storeId, last == null ? "0" : last.toString())
+    return sql.sql(
+            "SELECT id FROM " + NAME + " WHERE store_id = :store AND id > :after ORDER BY id")
+        .param("store", storeId)
+        .param("after", last == null ? "0" : last.toString())
         .query((row, _) -> new JobId(UUID.fromString(row.getString("id"))))
         .list();
   }

@@ -6,11 +6,12 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.data.Digest;
 import io.grapevine.storage.sql.Columns;
-import io.grapevine.storage.sql.Dialect;
+import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.StoreLock;
 import io.grapevine.storage.sql.WriteBatch;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -34,12 +35,11 @@ import org.jspecify.annotations.Nullable;
 final class Arrivals {
   private final WriteBatch batch;
   private final JobTables tables;
-  private final Dialect dialect;
 
   /** The jobs that have passed all checks so far, the oldest first. */
   private final SortedMap<JobId, Arrival> left = new TreeMap<>();
 
-  private final List<@Nullable Object[]> cancellations = new ArrayList<>();
+  private final List<Sql> cancellations = new ArrayList<>();
 
   private record Row(
       JobId id, JobStore.@Nullable Key key, int version, String history, boolean isNew) {}
@@ -53,19 +53,18 @@ final class Arrivals {
    */
   record Result(List<JobSpec> admitted, boolean hasMore) {}
 
-  Arrivals(WriteBatch batch, JobTables tables, Dialect dialect) {
+  Arrivals(WriteBatch batch, JobTables tables) {
     this.batch = batch;
     this.tables = tables;
-    this.dialect = dialect;
   }
 
-  Result admit(int limit, long now) throws SQLException {
-    List<Row> rows = batch.query(tables.sql("take_arrivals"), Arrivals::row, limit);
+  Result admit(int limit, Instant now) throws SQLException {
+    List<Row> rows = batch.query(tables.sql("take_arrivals").with("limit", limit), Arrivals::row);
     if (rows.isEmpty()) {
       return new Result(List.of(), false);
     }
     rows.forEach(this::decode);
-    StoreLock.KEYS_AND_RATES.acquire(batch, dialect);
+    StoreLock.KEYS_AND_RATES.acquire(batch);
     postponeLocked(now);
     takeIdempotencyKeys();
     markPredecessors();
@@ -77,7 +76,7 @@ final class Arrivals {
                     job,
                     "job %s has the same unique key, and has not started yet".formatted(holder)));
     link();
-    batch.executeAll(tables.sql("cancel_job"), cancellations);
+    batch.executeAll(cancellations);
     boolean hasAdvanced = !left.isEmpty() || rows.stream().anyMatch(Row::isNew);
     return new Result(jobs(), (rows.size() == limit && hasAdvanced) || !cancellations.isEmpty());
   }
@@ -109,39 +108,38 @@ final class Arrivals {
 
   private void cancel(JobId job, String reason) {
     left.remove(job);
-    cancellations.add(new Object[] {Columns.id(job), reason});
+    cancellations.add(tables.sql("cancel_job").with("id", job).with("reason", reason));
   }
 
-  private void postponeLocked(long now) throws SQLException {
+  private void postponeLocked(Instant now) throws SQLException {
     Set<JobId> needed = JobTables.predecessorsOf(jobs());
     needed.addAll(left.keySet());
     Set<JobId> locked = tables.lockedElsewhere(batch, needed);
-    List<@Nullable Object[]> rows = new ArrayList<>();
+    List<Sql> rows = new ArrayList<>();
     for (Arrival arrival : List.copyOf(left.values())) {
       JobSpec job = arrival.job().spec();
       if (locked.contains(job.id())
           || !Collections.disjoint(locked, job.options().predecessors())) {
-        rows.add(JobTables.arrivalRow(job, arrival.key(), now));
+        rows.add(tables.arrivalRow(job, arrival.key(), now));
         left.remove(job.id());
       }
     }
-    batch.executeAll(tables.sql("insert_arrival"), rows);
+    batch.executeAll(rows);
   }
 
   private void takeIdempotencyKeys() throws SQLException {
     Set<JobId> keyless = new HashSet<>();
-    Map<String, @Nullable Object[]> rows = new HashMap<>();
+    Map<String, Sql> rows = new HashMap<>();
     left.forEach(
         (id, arrival) -> {
           if (arrival.key() != null) {
             keyless.add(id);
             rows.putIfAbsent(
-                arrival.key().value(), JobTables.keyRow(arrival.job(), arrival.key(), id));
+                arrival.key().value(),
+                JobTables.keyRow(tables.sql("take_keys"), arrival.job(), arrival.key(), id));
           }
         });
-    batch
-        .queryAll(tables.sql("take_keys"), JobTables::id, new ArrayList<>(rows.values()))
-        .forEach(keyless::remove);
+    batch.queryAll(List.copyOf(rows.values()), JobTables::id).forEach(keyless::remove);
     keyless.forEach(
         id -> cancel(id, "another job took its idempotency key while its transaction was open"));
   }
@@ -160,15 +158,17 @@ final class Arrivals {
   }
 
   private void link() throws SQLException {
-    List<@Nullable Object[]> links = new ArrayList<>();
-    jobs().forEach(job -> links.addAll(JobTables.predecessorRows(job)));
-    batch.executeAll(tables.sql("insert_predecessor"), links);
+    List<Sql> links = new ArrayList<>();
+    jobs().forEach(job -> links.addAll(tables.predecessorRows(job)));
+    batch.executeAll(links);
     batch.execute(
-        tables.sql("pass_arrivals"),
-        dialect.anyOf(
-            jobs().stream()
-                .filter(job -> job.options().predecessors().isEmpty())
-                .map(JobSpec::id)
-                .toList()));
+        tables
+            .sql("pass_arrivals")
+            .with(
+                "ids",
+                jobs().stream()
+                    .filter(job -> job.options().predecessors().isEmpty())
+                    .map(JobSpec::id)
+                    .toList()));
   }
 }

@@ -145,8 +145,9 @@ final class Claims implements AutoCloseable {
 
   /** The stored cancellations of the claimed jobs. */
   List<CancelRequested> cancellations() {
-    String sql = tables.sql("cancellations_of_owner");
-    return database.query(sql, Claims::cancellation, self.toString()).list();
+    return database
+        .query(tables.sql("cancellations_of_owner").with("owner", self), Claims::cancellation)
+        .list();
   }
 
   private static CancelRequested cancellation(ResultSet row, int number) throws SQLException {
@@ -253,10 +254,8 @@ final class Claims implements AutoCloseable {
         (batch, ids) ->
             ids.addAll(
                 batch.query(
-                    tables.sql("claim_jobs"),
-                    JobTables::id,
-                    database.dialect().anyOf(doomed),
-                    self.toString())),
+                    tables.sql("claim_jobs").with("ids", doomed).with("owner", self),
+                    JobTables::id)),
         owner()::report);
   }
 
@@ -272,7 +271,12 @@ final class Claims implements AutoCloseable {
           if (lease.isFenced(batch, peer)) {
             ids.addAll(
                 batch.query(
-                    tables.sql("take_over"), JobTables::id, peer, MAX_TAKE_OVER, self.toString()));
+                    tables
+                        .sql("take_over")
+                        .with("old_owner", peer)
+                        .with("limit", MAX_TAKE_OVER)
+                        .with("new_owner", self),
+                    JobTables::id));
           }
         },
         job -> {
@@ -372,7 +376,7 @@ final class Claims implements AutoCloseable {
   }
 
   private Set<JobId> ownJobs(WriteBatch batch) throws SQLException {
-    return new HashSet<>(batch.query(tables.sql("own_jobs"), JobTables::id, self.toString()));
+    return new HashSet<>(batch.query(tables.sql("own_jobs").with("owner", self), JobTables::id));
   }
 
   /**
@@ -411,9 +415,7 @@ final class Claims implements AutoCloseable {
     source.read(batch, ids);
     return ids.isEmpty()
         ? List.of()
-        : batch
-            .query(tables.sql("load_jobs"), tables::claimed, database.dialect().anyOf(ids))
-            .stream()
+        : batch.query(tables.sql("load_jobs").with("ids", ids), tables::claimed).stream()
             .sorted(Comparator.comparing(JobTables.Claimed::id))
             .toList();
   }

@@ -8,7 +8,6 @@ import io.grapevine.coordination.machine.Reclaimer;
 import io.grapevine.coordination.monitoring.FileUsage;
 import io.grapevine.storage.jobs.FileReview.Eviction;
 import io.grapevine.storage.sql.BlobStore;
-import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.storage.sql.StoreLock;
@@ -128,7 +127,9 @@ final class FileRetention implements Reclaimer, AutoCloseable {
     files.countBegins();
     boolean hasMore =
         files
-            .query("is_review_due", (row, _) -> row.getBoolean(1), Columns.nanos(clock.instant()))
+            .query(
+                files.sql("is_review_due").with("now", clock.instant()),
+                (row, _) -> row.getBoolean(1))
             .getFirst();
     boolean isComplete = !hasMore;
     for (BooleanSupplier hasTime = timeLimit(); hasMore && hasTime.getAsBoolean(); ) {
@@ -144,7 +145,7 @@ final class FileRetention implements Reclaimer, AutoCloseable {
   }
 
   private void readAccounts() {
-    accounts = new FileAccounts(files.query("accounts", FileAccounts.Account::of));
+    accounts = new FileAccounts(files.query(files.sql("accounts"), FileAccounts.Account::of));
   }
 
   private void deleteUnused() {
@@ -235,9 +236,7 @@ final class FileRetention implements Reclaimer, AutoCloseable {
   private <T> Optional<T> inTurn(GroupWriter.Call<T> work) {
     GroupWriter.Call<Optional<T>> call =
         batch ->
-            StoreLock.BLOBS.tryAcquire(batch, database.dialect())
-                ? Optional.of(work.runIn(batch))
-                : Optional.empty();
+            StoreLock.BLOBS.tryAcquire(batch) ? Optional.of(work.runIn(batch)) : Optional.empty();
     return StoreFailures.join(database.writer().call(call));
   }
 

@@ -6,6 +6,7 @@ import io.grapevine.job.data.Digest;
 import io.grapevine.storage.jobs.SqlJobFiles.Role;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.StoreLock;
 import io.grapevine.storage.sql.WriteBatch;
 import java.sql.ResultSet;
@@ -64,7 +65,7 @@ final class FileReview {
   private final long now;
 
   /** The changes that are still to be sent, by the names of their statements. */
-  private final Map<String, List<@Nullable Object[]>> changes = new LinkedHashMap<>();
+  private final Map<String, List<Sql>> changes = new LinkedHashMap<>();
 
   /** The files whose uses have changed. */
   private final Set<FileKey> touched = new LinkedHashSet<>();
@@ -100,40 +101,47 @@ final class FileReview {
   boolean reviewChanges() throws SQLException {
     List<Map.Entry<JobId, Long>> jobs =
         batch.query(
-            files.sql("next_changed_jobs"),
-            (row, _) -> Map.entry(Columns.job(row, "job"), row.getLong("nonce")),
-            PORTION);
+            files.sql("next_changed_jobs").with("limit", PORTION),
+            (row, _) -> Map.entry(Columns.job(row, "job"), row.getLong("nonce")));
     int dependent =
         forEach(
-            "dependent_uses",
+            files
+                .sql("dependent_uses")
+                .with("jobs", jobs.stream().map(Map.Entry::getKey).toList())
+                .with("limit", PORTION),
             use ->
                 change(
-                    "make_use_due",
-                    use.getBytes("job"),
-                    use.getBytes("digest"),
-                    use.getString("role")),
-            database.dialect().anyOf(jobs.stream().map(Map.Entry::getKey).toList()),
-            PORTION);
+                    files
+                        .sql("make_use_due")
+                        .with("job", use.getBytes("job"))
+                        .with("digest", use.getBytes("digest"))
+                        .with("role", use.getString("role"))));
     send();
     if (dependent == PORTION) {
       // A reviewed use may depend on the same job again, so all are made due before the first
       // review.
       return true;
     }
-    jobs.forEach(it -> change("delete_changed_job", Columns.id(it.getKey()), it.getValue()));
-    int due = forEach("due_uses", this::review, now, PORTION);
+    jobs.forEach(
+        it ->
+            change(
+                files
+                    .sql("delete_changed_job")
+                    .with("job", it.getKey())
+                    .with("nonce", it.getValue())));
+    int due = forEach(files.sql("due_uses").with("now", now).with("limit", PORTION), this::review);
     int deleted =
         forEach(
-            "next_changed_files",
+            files.sql("next_changed_files").with("limit", PORTION),
             file -> {
               touched.add(FileKey.of(file));
               change(
-                  "delete_changed_file",
-                  file.getBytes("digest"),
-                  file.getString("client"),
-                  file.getLong("nonce"));
-            },
-            PORTION);
+                  files
+                      .sql("delete_changed_file")
+                      .with("digest", file.getBytes("digest"))
+                      .with("client", file.getString("client"))
+                      .with("nonce", file.getLong("nonce")));
+            });
     recount();
     return jobs.size() == PORTION || due == PORTION || deleted == PORTION;
   }
@@ -151,11 +159,12 @@ final class FileReview {
     }
     // This job takes the place of the file's upload, if there was one.
     change(
-        "delete_use",
-        Columns.id(SqlJobFiles.uploadsOf(use.getString("client"))),
-        use.getBytes("digest"),
-        Role.UPLOAD.name(),
-        since);
+        files
+            .sql("delete_use")
+            .with("job", SqlJobFiles.uploadsOf(use.getString("client")))
+            .with("digest", use.getBytes("digest"))
+            .with("role", Role.UPLOAD)
+            .with("since", since));
     long freshUntil = use.getLong("fresh_since") + MIN_KEPT_NANOS;
     if (use.getBoolean("is_spent")) {
       delete(use);
@@ -189,23 +198,25 @@ final class FileReview {
       throws SQLException {
     touched.add(FileKey.of(use));
     change(
-        "set_state",
-        state.column(),
-        reviewAt,
-        dependsOn,
-        use.getBytes("job"),
-        use.getBytes("digest"),
-        use.getString("role"));
+        files
+            .sql("set_state")
+            .with("state", state.column())
+            .with("review_at", reviewAt)
+            .with("depends_on", dependsOn)
+            .with("job", use.getBytes("job"))
+            .with("digest", use.getBytes("digest"))
+            .with("role", use.getString("role")));
   }
 
   private void delete(ResultSet use) throws SQLException {
     touched.add(FileKey.of(use));
     change(
-        "delete_use",
-        use.getBytes("job"),
-        use.getBytes("digest"),
-        use.getString("role"),
-        use.getLong("since"));
+        files
+            .sql("delete_use")
+            .with("job", use.getBytes("job"))
+            .with("digest", use.getBytes("digest"))
+            .with("role", use.getString("role"))
+            .with("since", use.getLong("since")));
   }
 
   // Accounts
@@ -222,16 +233,17 @@ final class FileReview {
     for (FileKey key : touched) {
       CountedFile file = after.get(key);
       if (file == null) {
-        change("delete_file", key.digest().toBytes(), key.client());
+        change(files.sql("delete_file").with("digest", key.digest()).with("client", key.client()));
         unused.add(key.digest());
       } else if (!file.equals(before.get(key))) {
         change(
-            "put_file",
-            key.digest().toBytes(),
-            key.client(),
-            file.state().column(),
-            file.since(),
-            file.size());
+            files
+                .sql("put_file")
+                .with("digest", key.digest())
+                .with("client", key.client())
+                .with("state", file.state().column())
+                .with("since", file.since())
+                .with("size", file.size()));
       }
     }
     Map<Map.Entry<String, FileState>, Long> growth = new HashMap<>();
@@ -241,17 +253,27 @@ final class FileReview {
         (key, it) -> growth.merge(Map.entry(key.client(), it.state()), it.size(), Long::sum));
     growth.forEach(
         (account, bytes) -> {
-          change("add_to_account", account.getKey(), account.getValue().column(), bytes);
-          change("delete_empty_account", account.getKey(), account.getValue().column());
+          change(
+              files
+                  .sql("add_to_account")
+                  .with("client", account.getKey())
+                  .with("state", account.getValue().column())
+                  .with("bytes", bytes));
+          change(
+              files
+                  .sql("delete_empty_account")
+                  .with("client", account.getKey())
+                  .with("state", account.getValue().column()));
         });
     send();
     database.blobs().mayBeUnused(batch, unused);
   }
 
   private Map<FileKey, CountedFile> readTouched(String query) throws SQLException {
-    List<@Nullable Object[]> keys = new ArrayList<>();
-    touched.forEach(it -> keys.add(new Object[] {it.digest().toBytes(), it.client()}));
-    return batch.queryAll(files.sql(query), CountedFile::of, keys).stream()
+    List<Sql> keys = new ArrayList<>();
+    touched.forEach(
+        it -> keys.add(files.sql(query).with("digest", it.digest()).with("client", it.client())));
+    return batch.queryAll(keys, CountedFile::of).stream()
         .collect(Collectors.toMap(CountedFile::key, it -> it));
   }
 
@@ -275,16 +297,22 @@ final class FileReview {
     List<CountedFile> candidates = new ArrayList<>();
     for (FileState state : EnumSet.copyOf(states)) {
       candidates.addAll(
-          batch.query(files.sql("oversized_file"), CountedFile::of, state.column(), maxFileSize));
+          batch.query(
+              files
+                  .sql("oversized_file")
+                  .with("state", state.column())
+                  .with("max_size", maxFileSize),
+              CountedFile::of));
     }
     if (candidates.isEmpty()) {
       candidates =
           batch.query(
-              files.sql("next_to_evict"),
-              CountedFile::of,
-              loser.state().column(),
-              loser.client(),
-              EVICTIONS);
+              files
+                  .sql("next_to_evict")
+                  .with("state", loser.state().column())
+                  .with("client", loser.client())
+                  .with("limit", EVICTIONS),
+              CountedFile::of);
     }
     // An account loses only a part of its bytes at a time, since another may be nearly as large.
     List<Eviction> evicted = evict(candidates, Math.min(surplus, loser.bytes() / 16));
@@ -299,23 +327,30 @@ final class FileReview {
     for (Iterator<CountedFile> each = candidates.iterator();
         each.hasNext() && bytesLeft > 0 && rowsLeft > 0; ) {
       CountedFile file = each.next();
-      byte[] digest = file.key().digest().toBytes();
+      Digest digest = file.key().digest();
       Set<JobId> roots = new LinkedHashSet<>();
       rowsLeft -=
           forEach(
-              "evictable_uses",
+              files
+                  .sql("evictable_uses")
+                  .with("fresh_after", now - MIN_KEPT_NANOS)
+                  .with("digest", digest)
+                  .with("client", file.key().client())
+                  .with("limit", rowsLeft),
               use -> {
                 roots.add(Columns.job(use, "root"));
                 delete(use);
-              },
-              now - MIN_KEPT_NANOS,
-              digest,
-              file.key().client(),
-              rowsLeft);
-      batch.execute(files.sql("forbid_reuse"), database.dialect().anyOf(roots));
+              });
+      batch.execute(files.sql("forbid_reuse").with("jobs", roots));
       send();
       // If a use is left because it is held, its review takes the file out of the candidates.
-      if (forEach("any_use_of_file", this::review, digest, file.key().client()) == 0
+      if (forEach(
+                  files
+                      .sql("any_use_of_file")
+                      .with("digest", digest)
+                      .with("client", file.key().client()),
+                  this::review)
+              == 0
           && !roots.isEmpty()) {
         evicted.add(new Eviction(file.state(), file.size(), roots));
       }
@@ -328,27 +363,22 @@ final class FileReview {
   // Statements
 
   /** Passes each row of a query to a reader, and returns their number. */
-  private int forEach(String query, RowCallbackHandler reader, Object... values)
-      throws SQLException {
+  private int forEach(Sql query, RowCallbackHandler reader) throws SQLException {
     RowMapper<Boolean> mapper =
         (row, _) -> {
           reader.processRow(row);
           return true;
         };
-    return batch.query(files.sql(query), mapper, values).size();
+    return batch.query(query, mapper).size();
   }
 
-  private void change(String statement, @Nullable Object... values) {
-    rowsOf(statement).add(values);
-  }
-
-  private List<@Nullable Object[]> rowsOf(String statement) {
-    return changes.computeIfAbsent(statement, _ -> new ArrayList<>());
+  private void change(Sql row) {
+    changes.computeIfAbsent(row.text(), _ -> new ArrayList<>()).add(row);
   }
 
   private void send() throws SQLException {
-    for (String statement : changes.keySet()) {
-      batch.executeEach(files.sql(statement), rowsOf(statement));
+    for (List<Sql> rows : changes.values()) {
+      batch.executeAll(rows);
     }
     changes.clear();
   }

@@ -32,7 +32,7 @@ import io.grapevine.storage.sql.BlobStore;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.ContentColumns;
 import io.grapevine.storage.sql.Database;
-import io.grapevine.storage.sql.Dialect;
+import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.Statements;
 import io.grapevine.storage.sql.StoreException;
 import io.grapevine.storage.sql.StoreLock;
@@ -58,7 +58,6 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.jdbc.core.simple.JdbcClient;
 
 /**
  * Reads and writes the rows of jobs. The statements of the queue are in {@code jobs.sql}. Writes
@@ -78,10 +77,6 @@ final class JobTables {
           "unique_jobs",
           "callbacks");
 
-  private static final String HISTORY =
-      "SELECT id, status, finished_at, version, coalesce((SELECT submission FROM submissions WHERE"
-          + " job = id), '') || history AS history FROM jobs WHERE id ";
-
   /** Longer timeouts are cut, so that a deadline fits into its column. */
   private static final Duration MAX_TIMEOUT = Duration.ofDays(36_500);
 
@@ -93,8 +88,7 @@ final class JobTables {
 
   private final PeerId self;
   private final InstantSource clock;
-  private final JdbcClient reads;
-  private final Dialect dialect;
+  private final Database database;
   private final Statements sql;
   private final BlobStore blobs;
   final SqlJobFiles files;
@@ -103,15 +97,14 @@ final class JobTables {
   JobTables(PeerId self, Database database, InstantSource clock) {
     this.clock = clock;
     this.self = self;
-    this.reads = database.reads();
-    this.dialect = database.dialect();
-    this.sql = new Statements(JobTables.class, "jobs.sql", dialect);
+    this.database = database;
+    this.sql = database.statements(JobTables.class, "jobs.sql");
     this.blobs = database.blobs();
     this.files = new SqlJobFiles(database, clock);
   }
 
   /** The text of a statement in {@code jobs.sql}. */
-  String sql(String name) {
+  Sql sql(String name) {
     return sql.get(name);
   }
 
@@ -150,7 +143,7 @@ final class JobTables {
       insertion.answer().accept(holder);
       if (row.key() != null) {
         batch.addRequired(
-            sql("insert_key"), KeyTakenException::new, keyRow(row.job(), row.key(), holder));
+            keyRow(sql("insert_key"), row.job(), row.key(), holder), KeyTakenException::new);
       }
       if (holder.equals(job.id())) {
         Reason first = row.isClaimed() ? null : firstReason(job);
@@ -170,7 +163,7 @@ final class JobTables {
   Map<JobId, JobId> takeUniqueKeys(WriteBatch batch, List<JobSpec> jobs) throws SQLException {
     Map<JobId, Digest> names = new HashMap<>();
     Map<Digest, JobId> holders = new HashMap<>();
-    List<@Nullable Object[]> rows = new ArrayList<>();
+    List<Sql> rows = new ArrayList<>();
     for (JobSpec job : jobs) {
       String key = job.options().uniqueKey();
       if (key != null) {
@@ -178,7 +171,7 @@ final class JobTables {
             Digest.of(String.join("\n", job.client(), job.type().name(), key).getBytes(UTF_8));
         names.put(job.id(), name);
         if (holders.putIfAbsent(name, job.id()) == null) {
-          rows.add(new Object[] {name.toBytes(), Columns.id(job.id())});
+          rows.add(sql("take_unique_keys").with("name", name).with("job", job.id()));
         }
       }
     }
@@ -188,9 +181,8 @@ final class JobTables {
     lockUniqueKeys(batch);
     batch
         .queryAll(
-            sql("take_unique_keys"),
-            (row, _) -> Map.entry(Digest.ofDigest(row.getBytes("name")), Columns.job(row, "job")),
-            rows)
+            rows,
+            (row, _) -> Map.entry(Digest.ofDigest(row.getBytes("name")), Columns.job(row, "job")))
         .forEach(taken -> holders.put(taken.getKey(), taken.getValue()));
     Map<JobId, JobId> others = new HashMap<>();
     names.forEach((job, name) -> others.put(job, holders.get(name)));
@@ -211,52 +203,48 @@ final class JobTables {
     insertRow(batch, row, first);
     insertDetails(batch, job);
     if (first == Reason.PREDECESSOR) {
-      batch.add(sql("insert_arrival"), arrivalRow(job, key, 0));
+      batch.add(arrivalRow(job, key, Instant.EPOCH));
     }
   }
 
   /**
-   * The values of the statement {@code insert_arrival}.
+   * Binds the statement {@code insert_arrival}.
    *
-   * @param triedAt when a lock has kept the job from going on, or 0. A job that then waits for its
-   *     predecessors does not hold up its concurrency key
+   * @param triedAt when a lock has kept the job from going on, or the epoch. A job that then waits
+   *     for its predecessors does not hold up its concurrency key
    */
-  static @Nullable Object[] arrivalRow(JobSpec job, JobStore.@Nullable Key key, long triedAt) {
+  Sql arrivalRow(JobSpec job, JobStore.@Nullable Key key, Instant triedAt) {
     boolean keepsPlace =
-        job.options().runAt() == null && (triedAt == 0 || job.options().predecessors().isEmpty());
-    return new @Nullable Object[] {
-      Columns.id(job.id()),
-      key == null ? null : key.value(),
-      key == null ? null : key.fingerprint().toBytes(),
-      keepsPlace ? concurrencyKey(job) : null,
-      triedAt
-    };
-  }
-
-  private static byte @Nullable [] idOf(@Nullable JobId job) {
-    return job == null ? null : Columns.id(job);
+        job.options().runAt() == null
+            && (triedAt.equals(Instant.EPOCH) || job.options().predecessors().isEmpty());
+    return sql("insert_arrival")
+        .with("job", job.id())
+        .with("key_name", key == null ? null : key.value())
+        .with("fingerprint", key == null ? null : key.fingerprint())
+        .with("concurrency_key", keepsPlace ? concurrencyKey(job) : null)
+        .with("tried_at", triedAt);
   }
 
   /** Makes the next step due for those of these jobs that are parents. */
   void wakeParents(WriteBatch batch, List<JobId> jobs) throws SQLException {
     if (!jobs.isEmpty()) {
-      batch.execute(sql("wake_parents"), Columns.nanos(clock.instant()), dialect.anyOf(jobs));
+      batch.execute(sql("wake_parents").with("wake_at", clock.instant()).with("jobs", jobs));
     }
   }
 
   private void insertDetails(WriteBatch batch, JobSpec job) throws SQLException {
-    byte[] id = Columns.id(job.id());
+    JobId id = job.id();
     if (job.isBatch() || job.options().retryOf() != null) {
       batch.add(
-          sql("insert_fan_out"),
-          id,
-          idOf(job.parent()),
-          self.toString(),
-          null,
-          job.isBatch() ? null : idOf(job.options().retryOf()));
+          sql("insert_fan_out")
+              .with("id", id)
+              .with("parent", job.parent())
+              .with("requester", self)
+              .with("due", null)
+              .with("retry_of", job.isBatch() ? null : job.options().retryOf()));
     }
     for (JobId predecessor : job.options().predecessors()) {
-      batch.add(sql("insert_link"), Columns.id(predecessor), id);
+      batch.add(sql("insert_link").with("predecessor", predecessor).with("job", id));
     }
     for (JobId needed : Arrays.asList(job.options().retryOf(), job.options().payloadFrom())) {
       if (needed != null) {
@@ -266,17 +254,23 @@ final class JobTables {
     if (job.options().readers() != null) {
       for (ReaderName reader : job.options().readers()) {
         batch.add(
-            "INSERT INTO job_readers (job, client) VALUES (?, ?) ON CONFLICT DO NOTHING",
-            id,
-            reader.name());
+            database
+                .sql(
+                    "INSERT INTO ${schema}.job_readers (job, client) VALUES (:job, :client) ON"
+                        + " CONFLICT DO NOTHING")
+                .with("job", id)
+                .with("client", reader.name()));
       }
     }
     for (Map.Entry<String, String> label : job.options().labels().entrySet()) {
       batch.add(
-          "INSERT INTO job_labels (name, value, job) VALUES (?, ?, ?) ON CONFLICT DO NOTHING",
-          label.getKey(),
-          label.getValue(),
-          id);
+          database
+              .sql(
+                  "INSERT INTO ${schema}.job_labels (name, value, job) VALUES (:name, :value, :job)"
+                      + " ON CONFLICT DO NOTHING")
+              .with("name", label.getKey())
+              .with("value", label.getValue())
+              .with("job", id));
     }
   }
 
@@ -290,51 +284,48 @@ final class JobTables {
     long dueAt = Columns.nanos(requireNonNullElse(options.runAt(), clock.instant()));
     long timeout = min(job.timeout(), MAX_TIMEOUT).toNanos();
     boolean isDue = first == null || first == Reason.WORKER;
-    List<@Nullable Object> values = new ArrayList<>();
-    Collections.addAll(
-        values,
-        Columns.id(job.id()),
-        row.isClaimed() ? self.toString() : null,
-        job.client(),
-        job.type().name(),
-        row.job().status().name(),
-        Objects.toString(row.job().worker(), null),
-        job.isBatch() ? Columns.id(job.id()) : null,
-        idOf(job.parent()),
-        Columns.nanos(row.job().submittedAt()),
-        row.payload().size(),
-        row.payload().hasBlobs() ? row.payload().inlineSize() : null,
-        first == null ? null : first.name(),
-        Lanes.of(job),
-        dueAt,
-        timeout,
-        isDue ? dueAt + timeout : null,
-        isDue ? dueAt + timeout : dueAt,
-        concurrencyKey(job),
-        key == null ? null : key.limit(),
-        key == null ? null : 1,
-        idOf(options.payloadFrom()),
-        EventCodec.VERSION,
-        HistoryText.afterSubmission(row.history()));
+    Sql insertion =
+        sql("insert_job")
+            .with("id", job.id())
+            .with("owner", row.isClaimed() ? self : null)
+            .with("client", job.client())
+            .with("type", job.type())
+            .with("status", row.job().status())
+            .with("worker", row.job().worker())
+            .with("batch", job.isBatch() ? job.id() : null)
+            .with("parent", job.parent())
+            .with("submitted_at", row.job().submittedAt())
+            .with("content_size", row.payload().size())
+            .with("inline_size", row.payload().hasBlobs() ? row.payload().inlineSize() : null)
+            .with("waits_for", first)
+            .with("lane", Lanes.of(job))
+            .with("due_at", dueAt)
+            .with("timeout", timeout)
+            .with("expires_at", isDue ? dueAt + timeout : null)
+            .with("wake_at", isDue ? dueAt + timeout : dueAt)
+            .with("concurrency_key", concurrencyKey(job))
+            .with("concurrency_limit", key == null ? null : key.limit())
+            .with("awaited", key == null ? null : 1)
+            .with("payload_from", options.payloadFrom())
+            .with("version", EventCodec.VERSION)
+            .with("history", HistoryText.afterSubmission(row.history()));
     batch.addRequired(
-        sql("insert_job"),
-        () -> new IllegalStateException("job " + job.id() + " is in the store already"),
-        values.toArray());
-    List<@Nullable Object> submission =
-        new ArrayList<>(List.of(Columns.id(job.id()), HistoryText.submission(row.history())));
-    submission.addAll(ContentColumns.of(row.payload()));
-    batch.add(sql("insert_submission"), submission.toArray());
+        insertion, () -> new IllegalStateException("job " + job.id() + " is in the store already"));
+    Sql submission =
+        sql("insert_submission")
+            .with("job", job.id())
+            .with("submission", HistoryText.submission(row.history()));
+    batch.add(ContentColumns.bind(submission, "payload", row.payload()));
   }
 
-  /** The values of the statement {@code insert_key}. */
-  static Object[] keyRow(Job job, JobStore.Key key, JobId answer) {
-    return new Object[] {
-      key.value(),
-      key.fingerprint().toBytes(),
-      Columns.id(answer),
-      job.spec().client(),
-      Columns.nanos(job.submittedAt())
-    };
+  /** Binds the statement {@code insert_key} or {@code take_keys}. */
+  static Sql keyRow(Sql statement, Job job, JobStore.Key key, JobId answer) {
+    return statement
+        .with("name", key.value())
+        .with("fingerprint", key.fingerprint())
+        .with("job", answer)
+        .with("client", job.spec().client())
+        .with("submitted_at", job.submittedAt());
   }
 
   /** The value of the column {@code concurrency_key}, in which clients cannot meet. */
@@ -365,18 +356,19 @@ final class JobTables {
     }
     for (JobSpec job : jobs) {
       if (Collections.disjoint(locked, job.options().predecessors())) {
-        for (@Nullable Object[] row : predecessorRows(job)) {
-          batch.add(sql("insert_predecessor"), row);
+        for (Sql row : predecessorRows(job)) {
+          batch.add(row);
         }
       } else {
-        batch.add(sql("insert_arrival"), arrivalRow(job, null, 0));
+        batch.add(arrivalRow(job, null, Instant.EPOCH));
       }
       JobId repeated = job.options().retryOf();
       if (repeated != null) {
         batch.add(
-            "UPDATE jobs SET retried_by = ? WHERE id = ?",
-            Columns.id(job.id()),
-            Columns.id(repeated));
+            database
+                .sql("UPDATE ${schema}.jobs SET retried_by = :retried_by WHERE id = :id")
+                .with("retried_by", job.id())
+                .with("id", repeated));
       }
     }
   }
@@ -388,15 +380,14 @@ final class JobTables {
   }
 
   /** The rows of the statement {@code insert_predecessor}. */
-  static List<@Nullable Object[]> predecessorRows(JobSpec job) {
-    List<@Nullable Object[]> rows = new ArrayList<>();
+  List<Sql> predecessorRows(JobSpec job) {
+    List<Sql> rows = new ArrayList<>();
     for (JobId predecessor : job.options().predecessors()) {
       rows.add(
-          new Object[] {
-            Columns.id(predecessor),
-            Columns.id(job.id()),
-            job.options().needsSuccessOf(predecessor) ? 1 : 0
-          });
+          sql("insert_predecessor")
+              .with("predecessor", predecessor)
+              .with("job", job.id())
+              .with("vital", job.options().needsSuccessOf(predecessor)));
     }
     return rows;
   }
@@ -410,69 +401,66 @@ final class JobTables {
       throws SQLException {
     return jobs.isEmpty()
         ? Set.of()
-        : Set.copyOf(batch.query(sql(statement), JobTables::id, dialect.anyOf(jobs)));
+        : Set.copyOf(batch.query(sql(statement).with("ids", jobs), JobTables::id));
   }
 
   /** Writes the history of a claimed job, and with it the outcome or the return to the store. */
   void update(WriteBatch batch, UnfinishedJob.Change change) throws SQLException {
     Job job = change.job();
     Duration backoff = change.backoff();
-    List<@Nullable Object> values = new ArrayList<>();
-    String statement = "record_history";
+    Sql update;
     if (job.finishedAt() != null) {
-      statement = "finish_job";
       files.noteEnd(batch, job);
       long size =
           job.spec().payload().inlineSize()
               + (change.result() == null ? 0 : change.result().inlineSize());
-      Collections.addAll(
-          values,
-          Columns.nanos(job.finishedAt()),
-          size,
-          job.spec().parent() == null ? null : job.codeVersion());
-      values.addAll(ContentColumns.of(change.result()));
+      update =
+          ContentColumns.bind(sql("finish_job"), "result", change.result())
+              .with("finished_at", job.finishedAt())
+              .with("size", size)
+              .with("code_version", job.spec().parent() == null ? null : job.codeVersion());
     } else if (job.isParent()) {
-      statement = "await_children";
-      values.addAll(ContentColumns.of(change.result()));
+      update = ContentColumns.bind(sql("await_children"), "result", change.result());
       batch.add(
-          sql("insert_fan_out"),
-          Columns.id(job.id()),
-          idOf(job.spec().parent()),
-          self.toString(),
-          Columns.nanos(clock.instant()),
-          null);
+          sql("insert_fan_out")
+              .with("id", job.id())
+              .with("parent", job.spec().parent())
+              .with("requester", self)
+              .with("due", clock.instant())
+              .with("retry_of", null));
     } else if (backoff != null) {
-      statement = "give_back";
       // The backoff counts from now, by the store's clock.
       boolean waits = backoff.isPositive() || job.status() == JobStatus.SCHEDULED;
-      values.add((waits ? Reason.TIME : Reason.WORKER).name());
-      values.add(waits ? Columns.nanos(clock.instant().plus(backoff)) : null);
+      update =
+          sql("give_back")
+              .with("waits_for", waits ? Reason.TIME : Reason.WORKER)
+              .with("wake_at", waits ? clock.instant().plus(backoff) : null);
     } else {
-      values.add(change.starts());
+      update = sql("record_history").with("starts", change.starts());
     }
-    Collections.addAll(
-        values,
-        job.status().name(),
-        Objects.toString(job.worker(), null),
-        EventCodec.VERSION,
-        HistoryText.afterSubmission(change.history()),
-        Columns.id(job.id()),
-        self.toString());
-    batch.addRequired(sql(statement), () -> takenOver(job.id()), values.toArray());
+    batch.addRequired(
+        update
+            .with("status", job.status())
+            .with("worker", job.worker())
+            .with("version", EventCodec.VERSION)
+            .with("history", HistoryText.afterSubmission(change.history()))
+            .with("id", job.id())
+            .with("owner", self),
+        () -> takenOver(job.id()));
     Outcome outcome = job.outcome();
     if (outcome != null && outcome.reward() > 0) {
       batch.add(
-          sql("add_rewards"),
-          Columns.id(job.id()),
-          String.valueOf(outcome.worker()),
-          self.toString(),
-          outcome.reward());
+          sql("add_rewards")
+              .with("id", job.id())
+              .with("worker", String.valueOf(outcome.worker()))
+              .with("requester", self)
+              .with("reward", outcome.reward()));
     }
     freeUniqueKey(batch, job);
   }
 
   void lockUniqueKeys(WriteBatch batch) throws SQLException {
-    StoreLock.KEYS_AND_RATES.acquire(batch, dialect);
+    StoreLock.KEYS_AND_RATES.acquire(batch);
   }
 
   /** Frees the unique key of a job that has had an award, or is over. */
@@ -480,7 +468,7 @@ final class JobTables {
     if (job.spec().options().uniqueKey() != null
         && (job.worker() != null || job.status().isFinal())) {
       lockUniqueKeys(batch);
-      batch.add(sql("free_unique_key"), (Object) Columns.id(job.id()));
+      batch.add(sql("free_unique_key").with("job", job.id()));
     }
   }
 
@@ -495,15 +483,15 @@ final class JobTables {
    * is.
    */
   void markDamaged(WriteBatch batch, JobId job, Fault fault, Instant at) throws SQLException {
-    batch.add(sql("free_unique_key"), (Object) Columns.id(job));
+    batch.add(sql("free_unique_key").with("job", job));
     files.noteChange(batch, job);
     batch.addRequired(
-        sql("mark_damaged"),
-        () -> takenOver(job),
-        fault.name(),
-        Columns.nanos(at),
-        Columns.id(job),
-        self.toString());
+        sql("mark_damaged")
+            .with("status", fault)
+            .with("finished_at", at)
+            .with("id", job)
+            .with("owner", self),
+        () -> takenOver(job));
   }
 
   private static StoreAccessException takenOver(JobId job) {
@@ -520,12 +508,15 @@ final class JobTables {
     while (hasMoreKeys) {
       hasMoreKeys = keepKeys(batch, jobs);
     }
-    batch.execute(sql("keep_outcomes_of_schedules"), dialect.anyOf(jobs));
-    List<JobId> deleted = batch.query(sql("delete_jobs"), JobTables::id, dialect.anyOf(jobs));
+    batch.execute(sql("keep_outcomes_of_schedules").with("jobs", jobs));
+    List<JobId> deleted = batch.query(sql("delete_jobs").with("ids", jobs), JobTables::id);
     wakeParents(batch, deleted);
     files.noteFilesOf(batch, deleted);
     for (String table : DETAILS) {
-      batch.execute("DELETE FROM " + table + " WHERE job " + sql("anyOf"), dialect.anyOf(deleted));
+      batch.execute(
+          database
+              .sql("DELETE FROM ${schema}." + table + " WHERE job ${anyOf :jobs}")
+              .with("jobs", deleted));
     }
     return deleted;
   }
@@ -535,7 +526,7 @@ final class JobTables {
    * more.
    */
   boolean keepKeys(WriteBatch batch, List<JobId> jobs) throws SQLException {
-    return batch.execute(sql("keep_keys"), dialect.anyOf(jobs), MAX_KEYS_AT_ONCE)
+    return batch.execute(sql("keep_keys").with("jobs", jobs).with("limit", MAX_KEYS_AT_ONCE))
         == MAX_KEYS_AT_ONCE;
   }
 
@@ -565,10 +556,9 @@ final class JobTables {
       Instant finishedAt) {}
 
   Optional<KeyUse> keyUse(String name) {
-    return reads
-        .sql(sql("key_use"))
-        .params(name, name)
+    return database
         .query(
+            sql("key_use").with("name", name),
             (row, _) ->
                 new KeyUse(
                     Digest.ofDigest(row.getBytes("fingerprint")),
@@ -590,11 +580,7 @@ final class JobTables {
    * @throws DamagedJobException if its history is damaged
    */
   Optional<Stored> find(JobId id) {
-    return reads
-        .sql(HISTORY + "= ?")
-        .param(Columns.id(id))
-        .query((row, _) -> stored(row))
-        .optional();
+    return database.query(sql("find_job").with("id", id), (row, _) -> stored(row)).optional();
   }
 
   /**
@@ -676,9 +662,7 @@ final class JobTables {
   Map<JobId, String> errors(WriteBatch batch, Collection<JobId> ids) throws SQLException {
     Map<JobId, Job> jobs = new HashMap<>();
     if (!ids.isEmpty()) {
-      var _ =
-          batch.query(
-              HISTORY + sql("anyOf"), (row, _) -> addIfSound(row, jobs), dialect.anyOf(ids));
+      var _ = batch.query(sql("find_jobs").with("ids", ids), (row, _) -> addIfSound(row, jobs));
     }
     Map<JobId, String> errors = new HashMap<>();
     jobs.forEach((id, job) -> job.error().ifPresent(error -> errors.put(id, error)));
@@ -697,11 +681,7 @@ final class JobTables {
   /** Several jobs, without those that are gone or damaged. */
   Map<JobId, Job> findAll(List<JobId> ids) {
     Map<JobId, Job> jobs = new HashMap<>();
-    reads
-        .sql(HISTORY + sql("anyOf"))
-        .param(dialect.anyOf(ids))
-        .query((row, _) -> addIfSound(row, jobs))
-        .list();
+    database.query(sql("find_jobs").with("ids", ids), (row, _) -> addIfSound(row, jobs)).list();
     return jobs;
   }
 
@@ -715,13 +695,13 @@ final class JobTables {
 
   private Optional<Content> content(JobId id, String name, String tableAndKey) {
     String query =
-        "SELECT #_type, #_digest, #, #_whole_size FROM "
+        "SELECT #_type, #_digest, #, #_whole_size FROM ${schema}."
             + tableAndKey
-            + " = ? AND #_type IS NOT NULL";
-    return reads
-        .sql(query.replace("#", name))
-        .param(Columns.id(id))
-        .query((row, _) -> ContentColumns.read(row, name, blobs))
+            + " = :id AND #_type IS NOT NULL";
+    return database
+        .query(
+            database.sql(query.replace("#", name)).with("id", id),
+            (row, _) -> ContentColumns.read(row, name, blobs))
         .optional();
   }
 
@@ -732,7 +712,7 @@ final class JobTables {
    *     would run them
    */
   List<JobId> open(boolean withWaiting) {
-    WhereClause own = new WhereClause().and("owner = ? AND outcome IS NULL ", self.toString());
+    WhereClause own = new WhereClause().and("owner = :owner AND outcome IS NULL ", "owner", self);
     List<JobId> waiting =
         withWaiting ? ids(new WhereClause().and("waits_for IS NOT NULL"), "LIMIT 100") : List.of();
     return Stream.concat(ids(own, "ORDER BY id LIMIT 100").stream(), waiting.stream())
@@ -742,10 +722,14 @@ final class JobTables {
   }
 
   Optional<JobId> retriedBy(JobId id) {
-    return reads
-        .sql("SELECT retried_by FROM jobs WHERE id = ? AND retried_by IS NOT NULL")
-        .param(Columns.id(id))
-        .query((row, _) -> Columns.job(row, "retried_by"))
+    return database
+        .query(
+            database
+                .sql(
+                    "SELECT retried_by FROM ${schema}.jobs WHERE id = :id AND retried_by IS NOT"
+                        + " NULL")
+                .with("id", id),
+            (row, _) -> Columns.job(row, "retried_by"))
         .optional();
   }
 
@@ -761,10 +745,12 @@ final class JobTables {
         }
       }
       case Scope.OldestFirst oldest ->
-          where.and("parent IS NULL").andIfPresent("id > ?", oldest.after(), Columns::id);
+          where.and("parent IS NULL").andIfPresent("id > :id", "id", oldest.after());
       case Scope.ChildrenOf(JobId parent) ->
           where.and(
-              "id IN (SELECT job FROM children WHERE children.parent = ?)", Columns.id(parent));
+              "id IN (SELECT job FROM ${schema}.children WHERE children.parent = :parent)",
+              "parent",
+              parent);
     }
 
     if (Objects.equals(query.isRetrying(), true)) {
@@ -774,28 +760,28 @@ final class JobTables {
       where.and(query.isRetried() ? "retried_by IS NOT NULL" : "retried_by IS NULL");
     }
     where
-        .andIfPresent("type = ?", query.type(), type -> type.name())
-        .andIfPresent("client = ?", query.submitter(), name -> name)
+        .andIfPresent("type = :type", "type", query.type())
+        .andIfPresent("client = :client", "client", query.submitter())
         .andIfPresent(
-            "concurrency_key = length(client) || ' ' || client || ' ' || ?",
-            query.concurrencyKey(),
-            key -> key)
-        .andIfPresent("worker = ?", query.worker(), PeerId::toString)
-        .andIfPresent("submitted_at > ?", query.submittedAfter(), Columns::nanos)
-        .andIfPresent("submitted_at < ?", query.submittedBefore(), Columns::nanos)
+            "concurrency_key = length(client) || ' ' || client || ' ' || :key",
+            "key",
+            query.concurrencyKey())
+        .andIfPresent("worker = :worker", "worker", query.worker())
+        .andIfPresent("submitted_at > :submitted_at", "submitted_at", query.submittedAfter())
+        .andIfPresent("submitted_at < :submitted_at", "submitted_at", query.submittedBefore())
         .andIfPresent(
-            "id IN (SELECT job FROM job_links WHERE predecessor = ?)",
-            query.predecessor(),
-            Columns::id)
-        .andIfPresent("id < ?", query.before(), Columns::id);
+            "id IN (SELECT job FROM ${schema}.job_links WHERE predecessor = :predecessor)",
+            "predecessor",
+            query.predecessor())
+        .andIfPresent("id < :id", "id", query.before());
     query
         .labels()
         .forEach(
             (name, value) ->
                 where.and(
-                    "id IN (SELECT job FROM job_labels WHERE name = ? AND value = ?)",
-                    name,
-                    value));
+                    "id IN (SELECT job FROM ${schema}.job_labels WHERE name = :name AND value ="
+                        + " :value)",
+                    Map.of("name", name, "value", value)));
     if (!query.caller().isAdministrator()) {
       restrict(where, query.caller());
     }
@@ -829,14 +815,10 @@ final class JobTables {
           statuses.stream()
               .map(
                   it ->
-                      "SELECT id FROM (SELECT id FROM jobs%sAND coalesce(outcome, status) = %s %s) one"
+                      "SELECT id FROM (SELECT id FROM ${schema}.jobs%sAND coalesce(outcome, status) = %s %s) one"
                           .formatted(where, it, order))
               .collect(Collectors.joining(" UNION ALL ", "", " " + order));
-      return reads
-          .sql(ranges)
-          .params(statuses.stream().flatMap(_ -> where.values().stream()).toList())
-          .query(JobTables::id)
-          .list();
+      return database.query(where.bind(database.sql(ranges)), JobTables::id).list();
     }
     if (!query.statuses().isEmpty()) {
       // The empty text keeps the planner from preferring jobs_listed to the index of the filter.
@@ -844,8 +826,8 @@ final class JobTables {
       if (Set.of(JobStatus.DIALING, JobStatus.RUNNING).containsAll(query.statuses())) {
         // Only a claimed job or a parent runs, and those are few.
         where.and(
-            "id IN (SELECT id FROM jobs WHERE outcome IS NULL AND owner > '' UNION ALL SELECT id"
-                + " FROM jobs WHERE waits_for = 'CHILDREN')");
+            "id IN (SELECT id FROM ${schema}.jobs WHERE outcome IS NULL AND owner > '' UNION ALL"
+                + " SELECT id FROM ${schema}.jobs WHERE waits_for = 'CHILDREN')");
       }
     }
     return ids(where, order);
@@ -862,17 +844,17 @@ final class JobTables {
       return;
     }
     where.and(
-        "(client = ? OR EXISTS (SELECT 1 FROM job_readers readers"
-            + " WHERE readers.job = jobs.id AND readers.client = ?))",
-        name,
+        "(client = :client OR EXISTS (SELECT 1 FROM ${schema}.job_readers readers"
+            + " WHERE readers.job = jobs.id AND readers.client = :client))",
+        "client",
         name);
   }
 
   private List<JobId> ids(WhereClause where, String order) {
-    return reads
-        .sql("SELECT id FROM jobs" + where + order)
-        .params(where.values())
-        .query(JobTables::id)
+    return database
+        .query(
+            where.bind(database.sql("SELECT id FROM ${schema}.jobs" + where + order)),
+            JobTables::id)
         .list();
   }
 }

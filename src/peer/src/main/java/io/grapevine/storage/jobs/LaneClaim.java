@@ -3,6 +3,8 @@ package io.grapevine.storage.jobs;
 import io.grapevine.coordination.store.EventCodec;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEffect.Claim;
 import io.grapevine.scheduler.SchedulerEvent.Claimed.Rest;
 import io.grapevine.scheduler.queue.Lanes;
@@ -45,27 +47,28 @@ record LaneClaim(JobTables tables, SqlQueues queues, Claim claim, Place from) {
       tables.lockUniqueKeys(batch);
     }
     int wanted = claim.grants().size();
-    byte[] fromId = Columns.id(from.id());
     if (claim.maxPayloadSize() < Long.MAX_VALUE
         && batch.execute(
-                tables.sql("move_oversized"),
-                claim.lane(),
-                from.dueAt(),
-                fromId,
-                wanted + MAX_MOVED,
-                Lanes.oversized(claim.lane()),
-                claim.maxPayloadSize())
+                tables
+                    .sql("move_oversized")
+                    .with("lane", claim.lane())
+                    .with("from_due_at", from.dueAt())
+                    .with("from_id", from.id())
+                    .with("limit", wanted + MAX_MOVED)
+                    .with("oversized_lane", Lanes.oversized(claim.lane()))
+                    .with("max_size", claim.maxPayloadSize()))
             > 0) {
       return new Result(List.of(), Rest.MORE, Optional.of(from));
     }
     List<Row> rows =
         batch.query(
-            tables.sql("lock_lane"),
-            (row, number) -> new Row(place(row, number), tables.claimed(row, number)),
-            claim.lane(),
-            from.dueAt(),
-            fromId,
-            wanted + 1);
+            tables
+                .sql("lock_lane")
+                .with("lane", claim.lane())
+                .with("from_due_at", from.dueAt())
+                .with("from_id", from.id())
+                .with("limit", wanted + 1),
+            (row, number) -> new Row(place(row, number), tables.claimed(row, number)));
     List<Taken> jobs = new ArrayList<>();
     int awards = 0;
     for (Row row : rows.subList(0, Math.min(wanted, rows.size()))) {
@@ -102,22 +105,31 @@ record LaneClaim(JobTables tables, SqlQueues queues, Claim claim, Place from) {
   }
 
   private void write(WriteBatch batch, Taken taken) throws SQLException {
-    byte[] id = Columns.id(taken.row().id());
-    String owner = claim.requester().toString();
+    JobId id = taken.row().id();
+    PeerId owner = claim.requester();
     if (taken.awarded() == null) {
-      batch.add(tables.sql("award_jobs"), id, owner, null, null, null, null);
+      batch.add(
+          tables
+              .sql("award_jobs")
+              .with("id", id)
+              .with("owner", owner)
+              .with("status", null)
+              .with("worker", null)
+              .with("version", null)
+              .with("history", null));
       return;
     }
     UnfinishedJob.Change change = taken.awarded().change();
     Job job = change.job();
     batch.add(
-        tables.sql("award_jobs"),
-        id,
-        owner,
-        job.status().name(),
-        String.valueOf(job.worker()),
-        EventCodec.VERSION,
-        HistoryText.afterSubmission(change.history()));
+        tables
+            .sql("award_jobs")
+            .with("id", id)
+            .with("owner", owner)
+            .with("status", job.status())
+            .with("worker", String.valueOf(job.worker()))
+            .with("version", EventCodec.VERSION)
+            .with("history", HistoryText.afterSubmission(change.history())));
     tables.freeUniqueKey(batch, job);
     // If the transaction fails, this object is dropped with it.
     var _ = taken.awarded().written(change);
@@ -129,7 +141,9 @@ record LaneClaim(JobTables tables, SqlQueues queues, Claim claim, Place from) {
   private Optional<Place> beforeCursor(WriteBatch batch) throws SQLException {
     return from.equals(Place.START)
         ? Optional.empty()
-        : batch.query(tables.sql("first_of_lane"), LaneClaim::place, claim.lane()).stream()
+        : batch
+            .query(tables.sql("first_of_lane").with("lane", claim.lane()), LaneClaim::place)
+            .stream()
             .filter(first -> first.compareTo(from) < 0)
             .findFirst();
   }

@@ -8,13 +8,13 @@ import io.grapevine.limits.BoundedMap;
 import io.grapevine.scheduler.SchedulerEvent.LanesSeen.Count;
 import io.grapevine.scheduler.queue.Lanes;
 import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.Database;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import org.springframework.jdbc.core.simple.JdbcClient;
 
 /**
  * Finds the lanes in which due jobs wait, with one seek in an index for each. So a scan costs the
@@ -31,7 +31,7 @@ final class LaneScan {
   private static final int MAX_LANES = 2_000;
 
   private final JobTables tables;
-  private final JdbcClient reads;
+  private final Database database;
   private final LaneCursors cursors;
 
   /** The last lane that was read of each group that has too many, by {@link Lanes#lastOfGroup}. */
@@ -43,9 +43,9 @@ final class LaneScan {
   private record Head(
       long lane, JobId id, long payloadSize, int version, String history, int jobs, long dueAt) {}
 
-  LaneScan(JobTables tables, JdbcClient reads, LaneCursors cursors) {
+  LaneScan(JobTables tables, Database database, LaneCursors cursors) {
     this.tables = tables;
-    this.reads = reads;
+    this.database = database;
     this.cursors = cursors;
   }
 
@@ -119,10 +119,9 @@ final class LaneScan {
   }
 
   private Optional<Head> after(long lane) {
-    return reads
-        .sql(tables.sql("next_lane"))
-        .params(WaitReason.MAX_COUNTED, lane)
+    return database
         .query(
+            tables.sql("next_lane").with("max_counted", WaitReason.MAX_COUNTED).with("after", lane),
             (row, _) ->
                 new Head(
                     row.getLong("lane"),

@@ -99,7 +99,7 @@ final class Lease implements AutoCloseable {
     this.self = self;
     this.database = database;
     this.writer = database.writer();
-    this.owners = new Owners(self, database.dialect(), config.lease());
+    this.owners = new Owners(self, database, config.lease());
     this.mayBeShared = config.mayBeShared();
     this.tick = config.lease().dividedBy(TICKS_PER_LEASE);
   }
@@ -112,7 +112,7 @@ final class Lease implements AutoCloseable {
   /** See {@link SqlBackend#requireOneNetwork}. */
   void requireOneNetwork(List<String> networkKeys) {
     write(batch -> owners.recordNetwork(batch, networkKeys));
-    List<String> strangers = owners.inOtherNetworks(database.reads(), networkKeys);
+    List<String> strangers = owners.inOtherNetworks(networkKeys);
     if (!strangers.isEmpty()) {
       throw new StoreException(
           ("The store %s is in use by peer %s, which is in another network and could not continue"

@@ -39,6 +39,7 @@ import io.grapevine.storage.jobs.SqlJobFiles.Role;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.GroupWriter;
+import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.Write;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -158,7 +159,8 @@ final class Parent {
    * @param isStalled whether its steps have found no room for too long, so that it has to fail
    */
   static void takeStep(Context context, JobId id, boolean isStalled) throws IOException {
-    for (Row row : context.trees().query("load_parent", Parent::row, (Object) Columns.id(id))) {
+    for (Row row :
+        context.trees().query(context.trees().sql("load_parent").with("job", id), Parent::row)) {
       if (!row.requester().equals(context.self().toString())) {
         takeOver(context, id, row);
       } else if (row.isDeleted()) {
@@ -170,10 +172,7 @@ final class Parent {
         var stored =
             context.call(
                 batch ->
-                    batch.query(
-                        tables.sql("load_jobs"),
-                        tables::claimed,
-                        context.database().dialect().anyOf(List.of(id))));
+                    batch.query(tables.sql("load_jobs").with("ids", List.of(id)), tables::claimed));
         new Parent(context, row, JobTables.load(stored.getFirst())).takeStep(isStalled);
       }
     }
@@ -184,18 +183,19 @@ final class Parent {
    * would take its steps, and each commit of one would undo the join that another is working on.
    */
   private static void takeOver(Context context, JobId id, Row row) throws IOException {
-    String self = context.self().toString();
+    PeerId self = context.self();
     int taken =
         context.call(
             batch -> {
               context.backend().lease.fence(batch);
               return batch.execute(
-                  context.trees().sql("take_over_parent"),
-                  self,
-                  Columns.id(id),
-                  row.version(),
-                  self,
-                  context.clock().millis());
+                  context
+                      .trees()
+                      .sql("take_over_parent")
+                      .with("self", self)
+                      .with("job", id)
+                      .with("version", row.version())
+                      .with("now_millis", context.clock().millis()));
             });
     if (taken > 0) {
       takeStep(context, id, false);
@@ -294,19 +294,18 @@ final class Parent {
     String next = state.toJson();
     List<Write> rows = List.copyOf(writes);
     Instant wakeAt = hasEnded ? null : state.wakeAt(context.clock().instant(), row.expiresAt());
-    Long wake = wakeAt == null ? null : Columns.nanos(wakeAt);
     boolean isStored =
         context.call(
             batch -> {
               boolean isCurrent =
                   batch.execute(
-                          sql("save_parent"),
-                          wake,
-                          state.stop() == null ? 0 : 1,
-                          hasEnded && state.keepsList() ? 1 : 0,
-                          next,
-                          id(),
-                          version)
+                          sql("save_parent")
+                              .with("wake_at", wakeAt)
+                              .with("stopping", state.stop() != null)
+                              .with("reusable", hasEnded && state.keepsList())
+                              .with("state", next)
+                              .with("job", spec.id())
+                              .with("version", version))
                       > 0;
               Write.all(isCurrent ? rows : List.of()).addTo(batch);
               return isCurrent;
@@ -351,13 +350,13 @@ final class Parent {
     writes.add(
         batch ->
             batch.addRequired(
-                sql("grow_tree"),
-                () -> tooLarge,
-                jobs,
-                bytes,
-                Columns.id(row.root()),
-                JobTrees.MAX_JOBS - jobs,
-                maxBytes - bytes));
+                sql("grow_tree")
+                    .with("jobs", jobs)
+                    .with("bytes", bytes)
+                    .with("root", row.root())
+                    .with("max_jobs_before", JobTrees.MAX_JOBS - jobs)
+                    .with("max_bytes_before", maxBytes - bytes),
+                () -> tooLarge));
     try {
       if (job.job().isParent()) {
         commit();
@@ -386,7 +385,9 @@ final class Parent {
     writes.add(
         batch -> {
           batch.beforeRows(
-              first -> first.execute(sql("claim_parent"), context.self().toString(), id()));
+              first ->
+                  first.execute(
+                      sql("claim_parent").with("owner", context.self()).with("id", spec.id())));
           context.backend().jobs().update(batch, change);
         });
     commit(event instanceof JobEvent.Concluded);
@@ -447,7 +448,8 @@ final class Parent {
       return false;
     }
     link(place, earlier.id());
-    writes.add(batch -> batch.add(sql("adopt_child"), Columns.id(earlier.id()), id()));
+    writes.add(
+        batch -> batch.add(sql("adopt_child").with("id", earlier.id()).with("parent", spec.id())));
     return true;
   }
 
@@ -458,7 +460,7 @@ final class Parent {
     if (repeated != null
         && !context
             .trees()
-            .query("is_reusable", JobTables::id, (Object) Columns.id(repeated))
+            .query(sql("is_reusable").with("job", repeated), JobTables::id)
             .isEmpty()) {
       List<JobId> ids = childrenBetween(repeated, after, end);
       tables.findAll(ids).forEach((id, child) -> byPlace.put(after + 1 + ids.indexOf(id), child));
@@ -467,7 +469,11 @@ final class Parent {
   }
 
   private List<JobId> childrenBetween(JobId parent, int after, int end) {
-    return context.trees().query("children_between", JobTables::id, Columns.id(parent), after, end);
+    return context
+        .trees()
+        .query(
+            sql("children_between").with("parent", parent).with("after", after).with("up_to", end),
+            JobTables::id);
   }
 
   private JobOptions earlierOptions() {
@@ -520,7 +526,13 @@ final class Parent {
   }
 
   private void link(int place, JobId child) {
-    writes.add(batch -> batch.add(sql("insert_child"), id(), place, Columns.id(child)));
+    writes.add(
+        batch ->
+            batch.add(
+                sql("insert_child")
+                    .with("parent", spec.id())
+                    .with("place", place)
+                    .with("job", child)));
   }
 
   // Children that end
@@ -530,7 +542,8 @@ final class Parent {
     String reason =
         "Its parent %s has ended. %s".formatted(spec.id(), requireNonNull(state.stop()).detail());
     for (JobId child : childrenBetween(spec.id(), state.cancelledUpTo(), end)) {
-      writes.add(batch -> batch.add(tables.sql("cancel_job"), Columns.id(child), reason));
+      writes.add(
+          batch -> batch.add(tables.sql("cancel_job").with("id", child).with("reason", reason)));
     }
     state.childrenCancelled(end);
     commit();
@@ -551,13 +564,21 @@ final class Parent {
                 it.getString("type"),
                 it.getString("code_version"));
     for (Uncounted child :
-        context.call(batch -> batch.query(sql("uncounted_children"), mapper, id(), PORTION))) {
+        context.call(
+            batch ->
+                batch.query(
+                    sql("uncounted_children").with("parent", spec.id()).with("limit", PORTION),
+                    mapper))) {
       Optional.ofNullable(child.codeVersion()).ifPresent(it -> state.ranWith(child.type(), it));
       int sequence = state.ended(child.job(), child.outcome(), child.bytes() + ROW_BYTES);
       writes.add(
           batch -> {
-            batch.add(sql("mark_counted"), (Object) Columns.id(child.job()));
-            batch.add(sql("mark_ended"), id(), child.place(), sequence);
+            batch.add(sql("mark_counted").with("id", child.job()));
+            batch.add(
+                sql("mark_ended")
+                    .with("parent", spec.id())
+                    .with("place", child.place())
+                    .with("ended", sequence));
           });
     }
   }
@@ -673,7 +694,11 @@ final class Parent {
           });
     }
     writes.add(
-        batch -> batch.afterRows(last -> last.execute(sql("add_size"), state.bytes(), id())));
+        batch ->
+            batch.afterRows(
+                last ->
+                    last.execute(
+                        sql("add_size").with("bytes", state.bytes()).with("id", spec.id()))));
     record(new JobEvent.Concluded(spec.id(), context.clock().instant(), outcome), kept);
     context.backend().concluded(job.job());
     context.backend().announce(spec.id());
@@ -694,11 +719,7 @@ final class Parent {
         };
   }
 
-  private byte[] id() {
-    return Columns.id(spec.id());
-  }
-
-  private String sql(String name) {
+  private Sql sql(String name) {
     return context.trees().sql(name);
   }
 }

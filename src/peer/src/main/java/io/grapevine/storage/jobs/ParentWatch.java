@@ -6,7 +6,7 @@ import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.coordination.machine.DiskFullException;
 import io.grapevine.job.JobId;
 import io.grapevine.scheduler.StalledTrees;
-import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.Write;
 import java.io.IOException;
 import java.time.Duration;
@@ -74,10 +74,14 @@ final class ParentWatch implements AutoCloseable {
 
   private void look() {
     Instant now = context.clock().instant();
-    String self = context.self().toString();
-    long millis = now.toEpochMilli();
-    Object[] values = {Columns.nanos(now), self, millis, self, millis, self, millis};
-    for (JobId parent : context.trees().scan("due_parents", JobTables::id, values)) {
+    Sql due =
+        context
+            .trees()
+            .sql("due_parents")
+            .with("now", now)
+            .with("self", context.self())
+            .with("now_millis", now.toEpochMilli());
+    for (JobId parent : context.trees().scan(due, JobTables::id)) {
       if (!task.isClosed() && busy.add(parent)) {
         threads.execute(() -> takeStep(parent));
       }
@@ -102,9 +106,16 @@ final class ParentWatch implements AutoCloseable {
         LOG.warn("Job {} cannot go on with its children now, and keeps trying", parent, failure);
       }
       // It goes behind the others, which may be the deletions that make room for it.
-      long again = Columns.nanos(context.clock().instant().plus(delay));
-      String sql = context.trees().sql("block_parent");
-      Write block = batch -> batch.execute(sql, again, obstacle(failure), Columns.id(parent));
+      Instant again = context.clock().instant().plus(delay);
+      Write block =
+          batch ->
+              batch.execute(
+                  context
+                      .trees()
+                      .sql("block_parent")
+                      .with("wake_at", again)
+                      .with("obstacle", obstacle(failure))
+                      .with("job", parent));
       var _ = context.database().writer().submit(block);
     } finally {
       CompletableFuture.delayedExecutor(delay.toMillis(), TimeUnit.MILLISECONDS)

@@ -11,7 +11,7 @@ import io.grapevine.job.ListTypes;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.scheduler.queue.Lanes;
 import io.grapevine.storage.sql.Columns;
-import io.grapevine.storage.sql.Dialect;
+import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.StoreException;
 import io.grapevine.storage.sql.StoreLock;
 import io.grapevine.storage.sql.WriteBatch;
@@ -69,8 +69,7 @@ final class Promotion {
 
   private final WriteBatch batch;
   private final JobTables tables;
-  private final Dialect dialect;
-  private final long now;
+  private final Instant now;
 
   /** The concurrency keys to re-examine, because a holder has finished or a new job is waiting. */
   private final Set<String> keys = new LinkedHashSet<>();
@@ -110,15 +109,14 @@ final class Promotion {
 
   private record Due(JobId id, @Nullable String wantedKey) {}
 
-  Promotion(WriteBatch batch, JobTables tables, Dialect dialect, Instant now) {
+  Promotion(WriteBatch batch, JobTables tables, Instant now) {
     this.batch = batch;
     this.tables = tables;
-    this.dialect = dialect;
-    this.now = Columns.nanos(now);
+    this.now = now;
   }
 
   Result run() throws SQLException {
-    if (!StoreLock.PROMOTION.tryAcquire(batch, dialect)) {
+    if (!StoreLock.PROMOTION.tryAcquire(batch)) {
       return new Result(Set.of(), List.of(), true);
     }
     admitArrivals();
@@ -134,7 +132,7 @@ final class Promotion {
     List<Ready> moved =
         ready.isEmpty()
             ? List.of()
-            : batch.query(tables.sql("await_worker"), mapper, now, now, dialect.anyOf(ready));
+            : batch.query(tables.sql("await_worker").with("now", now).with("ids", ready), mapper);
     List<JobId> parents = moved.stream().filter(Ready::isParent).map(Ready::id).toList();
     tables.wakeParents(batch, parents);
     return new Result(
@@ -149,7 +147,7 @@ final class Promotion {
   }
 
   private void admitArrivals() throws SQLException {
-    Arrivals.Result arrivals = new Arrivals(batch, tables, dialect).admit(MAX_STEP, now);
+    Arrivals.Result arrivals = new Arrivals(batch, tables).admit(MAX_STEP, now);
     hasMore |= arrivals.hasMore();
     arrivals
         .admitted()
@@ -165,7 +163,7 @@ final class Promotion {
                 row.getString("concurrency_key"),
                 row.getString("result_type"));
     Map<JobId, Ended> ends = new HashMap<>();
-    for (Ended job : step(batch.query(tables.sql("notice_ends"), mapper, MAX_STEP))) {
+    for (Ended job : step(batch.query(tables.sql("notice_ends").with("limit", MAX_STEP), mapper))) {
       ends.put(job.id(), job);
       if (job.key() != null) {
         keys.add(job.key());
@@ -174,15 +172,15 @@ final class Promotion {
     }
     Set<JobId> successors = ends.isEmpty() ? Set.of() : lockSuccessors(ends.keySet());
     if (!successors.isEmpty()) {
-      updateSuccessors(ends, dialect.anyOf(successors));
+      updateSuccessors(ends, successors);
     }
   }
 
   /** Locks some successors of each of these jobs, and returns them. */
   private Set<JobId> lockSuccessors(Set<JobId> ends) throws SQLException {
     int most = 1 + MAX_STEP / ends.size();
-    List<@Nullable Object[]> rows = new ArrayList<>();
-    ends.forEach(job -> rows.add(new Object[] {Columns.id(job), most}));
+    List<Sql> rows = new ArrayList<>();
+    ends.forEach(job -> rows.add(tables.sql("next_successors").with("id", job).with("most", most)));
     RowMapper<Successor> mapper =
         (row, _) ->
             new Successor(
@@ -190,7 +188,7 @@ final class Promotion {
                 Columns.job(row, "job"),
                 row.getInt("available") == 0);
     Set<JobId> successors = new HashSet<>();
-    batch.queryAll(tables.sql("next_successors"), mapper, rows).stream()
+    batch.queryAll(rows, mapper).stream()
         .collect(Collectors.groupingBy(Successor::predecessor))
         .forEach(
             (job, found) -> {
@@ -206,7 +204,7 @@ final class Promotion {
   }
 
   /** Removes the links to jobs that have ended, and frees or cancels their successors. */
-  private void updateSuccessors(Map<JobId, Ended> ends, String successors) throws SQLException {
+  private void updateSuccessors(Map<JobId, Ended> ends, Set<JobId> successors) throws SQLException {
     RowMapper<Link> mapper =
         (row, _) ->
             new Link(
@@ -214,7 +212,7 @@ final class Promotion {
                 Columns.job(row, "job"),
                 row.getInt("vital") == 1,
                 row.getBoolean("needs_result"));
-    List<@Nullable Object[]> cancellations = new ArrayList<>();
+    List<Sql> cancellations = new ArrayList<>();
     Map<JobId, Ended> sources = new HashMap<>();
     Map<JobId, String> errors =
         tables.errors(
@@ -222,25 +220,33 @@ final class Promotion {
             ends.values().stream().filter(it -> it.outcome().isDead()).map(Ended::id).toList());
     for (Link link :
         batch.query(
-            tables.sql("unlink_successors"), mapper, dialect.anyOf(ends.keySet()), successors)) {
+            tables
+                .sql("unlink_successors")
+                .with("predecessors", ends.keySet())
+                .with("successors", successors),
+            mapper)) {
       Ended job = link.predecessor();
       if (job.outcome() != JobStatus.SUCCEEDED && link.needsSuccess()) {
         cancellations.add(
-            new Object[] {
-              Columns.id(link.job()),
-              Retries.cancellationBy(
-                  job.id(), job.outcome(), errors.getOrDefault(job.id(), "The job is damaged."))
-            });
+            tables
+                .sql("cancel_job")
+                .with("id", link.job())
+                .with(
+                    "reason",
+                    Retries.cancellationBy(
+                        job.id(),
+                        job.outcome(),
+                        errors.getOrDefault(job.id(), "The job is damaged."))));
         hasMore = true;
       } else if (link.needsResult() && job.resultType() != null) {
         sources.put(link.job(), job);
       }
     }
-    batch.executeAll(tables.sql("cancel_job"), cancellations);
+    batch.executeAll(cancellations);
     if (!sources.isEmpty()) {
       passResults(sources);
     }
-    batch.execute(tables.sql("free_successors"), now, successors);
+    batch.execute(tables.sql("free_successors").with("now", now).with("ids", successors));
   }
 
   /** Gives each of these jobs the result of the job that it names in {@code payloadFrom}. */
@@ -252,26 +258,30 @@ final class Promotion {
                 row.getLong("content_size"),
                 row.getInt("version"),
                 row.getString("submission"));
-    List<@Nullable Object[]> payloads = new ArrayList<>();
-    List<@Nullable Object[]> lanes = new ArrayList<>();
+    List<Sql> payloads = new ArrayList<>();
+    List<Sql> lanes = new ArrayList<>();
     for (Chained job :
-        batch.query(tables.sql("resize_chained"), mapper, dialect.anyOf(sources.keySet()))) {
+        batch.query(tables.sql("resize_chained").with("ids", sources.keySet()), mapper)) {
       Ended source = requireNonNull(sources.get(job.id()));
       payloads.add(
-          new Object[] {
-            Content.piped(ListTypes.plainMediaType(requireNonNull(source.resultType()))),
-            Columns.id(source.id()),
-            Columns.id(job.id())
-          });
-      laneOf(job).ifPresent(lane -> lanes.add(new Object[] {lane, Columns.id(job.id())}));
+          tables
+              .sql("pass_result")
+              .with(
+                  "media_type",
+                  Content.piped(ListTypes.plainMediaType(requireNonNull(source.resultType()))))
+              .with("source", source.id())
+              .with("successor", job.id()));
+      laneOf(job)
+          .ifPresent(
+              lane -> lanes.add(tables.sql("set_lane").with("lane", lane).with("id", job.id())));
     }
-    batch.executeAll(tables.sql("set_lane"), lanes);
+    batch.executeAll(lanes);
     RowMapper<Optional<JobId>> ifHasBlobs =
         (row, _) ->
             row.getObject("payload_whole_size") == null
                 ? Optional.empty()
                 : Optional.of(Columns.job(row, "job"));
-    for (Optional<JobId> job : batch.queryAll(tables.sql("pass_result"), ifHasBlobs, payloads)) {
+    for (Optional<JobId> job : batch.queryAll(payloads, ifHasBlobs)) {
       if (job.isPresent()) {
         tables.files.shareResult(
             batch,
@@ -299,12 +309,14 @@ final class Promotion {
     RowMapper<Due> mapper =
         (row, _) -> new Due(Columns.job(row, "id"), row.getString("wanted_key"));
     List<JobId> needKeys = new ArrayList<>();
-    for (Due job : step(batch.query(tables.sql("due_jobs"), mapper, now, MAX_STEP))) {
+    for (Due job :
+        step(
+            batch.query(tables.sql("due_jobs").with("now", now).with("limit", MAX_STEP), mapper))) {
       (job.wantedKey() == null ? ready : needKeys).add(job.id());
       Optional.ofNullable(job.wantedKey()).ifPresent(keys::add);
     }
     if (!needKeys.isEmpty()) {
-      batch.execute(tables.sql("await_key"), dialect.anyOf(needKeys));
+      batch.execute(tables.sql("await_key").with("ids", needKeys));
     }
   }
 
@@ -313,8 +325,11 @@ final class Promotion {
    * those got it, since its limit may allow more.
    */
   private void grantKeys(int most) throws SQLException {
-    List<@Nullable Object[]> rows = new ArrayList<>();
-    keys.forEach(key -> rows.add(new Object[] {key, now, most}));
+    List<Sql> rows = new ArrayList<>();
+    keys.forEach(
+        key ->
+            rows.add(
+                tables.sql("next_of_keys").with("name", key).with("due", now).with("most", most)));
     RowMapper<Candidate> mapper =
         (row, _) ->
             new Candidate(
@@ -323,7 +338,7 @@ final class Promotion {
                 row.getInt("max_holders"),
                 row.getInt("holders"));
     Map<String, List<JobId>> allowed = new HashMap<>();
-    for (Candidate job : batch.queryAll(tables.sql("next_of_keys"), mapper, rows)) {
+    for (Candidate job : batch.queryAll(rows, mapper)) {
       List<JobId> ahead = allowed.computeIfAbsent(job.key(), _ -> new ArrayList<>());
       if (keys.contains(job.key()) && job.holders() + ahead.size() < job.limit()) {
         ahead.add(job.id());
@@ -346,7 +361,7 @@ final class Promotion {
           }
         });
     if (!granted.isEmpty()) {
-      batch.execute(tables.sql("grant_keys"), now, dialect.anyOf(granted));
+      batch.execute(tables.sql("grant_keys").with("now", now).with("ids", granted));
       ready.addAll(granted);
     }
   }

@@ -10,6 +10,8 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.WorkType;
 import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.Sql;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -25,7 +27,6 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.springframework.jdbc.core.RowCallbackHandler;
-import org.springframework.jdbc.core.simple.JdbcClient;
 
 /**
  * Counts the store, for quotas and meters. Counting a million rows takes a noticeable time, so it
@@ -45,7 +46,7 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
   private static final Duration MAX_DEAD_AGE = Duration.ofMinutes(1);
 
   private final JobTables tables;
-  private final JdbcClient reads;
+  private final Database database;
   private final PeriodicTask task =
       new PeriodicTask("store-counts", MIN_INTERVAL, () -> StoreFailures.read(this::count));
 
@@ -98,9 +99,9 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
     }
   }
 
-  QueueCounts(JobTables tables, JdbcClient reads) {
+  QueueCounts(JobTables tables, Database database) {
     this.tables = tables;
-    this.reads = reads;
+    this.database = database;
   }
 
   void start() {
@@ -160,7 +161,7 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
     Map<WorkType, Long> dead = new HashMap<>();
     RowCallbackHandler add =
         row -> dead.put(new WorkType(row.getString("type")), row.getLong("job_count"));
-    reads.sql(tables.sql("count_dead")).query(add);
+    database.forEachRow(tables.sql("count_dead"), add);
     deadJobs = new DeadJobs(dead, changes, System.nanoTime());
     return dead;
   }
@@ -183,7 +184,7 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
       ended.clear();
     }
     Tally next = new Tally();
-    reads.sql(tables.sql("count_unfinished")).query((ResultSet row) -> add(row, next));
+    database.forEachRow(tables.sql("count_unfinished"), (ResultSet row) -> add(row, next));
     synchronized (this) {
       Stream.concat(stored.keySet().stream(), ended.keySet().stream())
           .distinct()
@@ -222,16 +223,22 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
 
   @Override
   public Optional<Wait> waitOf(JobId job) {
-    byte[] id = Columns.id(job);
-    String predecessors =
-        "SELECT predecessor FROM job_predecessors WHERE job = ? ORDER BY predecessor";
+    Sql predecessors =
+        database
+            .sql(
+                "SELECT predecessor FROM ${schema}.job_predecessors WHERE job = :job ORDER BY"
+                    + " predecessor")
+            .with("job", job);
     return StoreFailures.read(
         () -> {
-          List<JobId> unfinished = reads.sql(predecessors).param(id).query(JobTables::id).list();
-          return reads
-              .sql("SELECT waits_for, lane, wake_at FROM jobs WHERE id = ? AND owner IS NULL")
-              .param(id)
+          List<JobId> unfinished = database.query(predecessors, JobTables::id).list();
+          return database
               .query(
+                  database
+                      .sql(
+                          "SELECT waits_for, lane, wake_at FROM ${schema}.jobs WHERE id = :id AND"
+                              + " owner IS NULL")
+                      .with("id", job),
                   (row, _) ->
                       new Wait(
                           Reason.valueOf(row.getString("waits_for")),
@@ -245,10 +252,12 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
   List<Queues.Ends> endsSince(Instant start, Duration period) {
     return StoreFailures.read(
         () ->
-            reads
-                .sql(tables.sql("count_recent_ends"))
-                .params(Columns.nanos(start), period.toNanos(), Columns.nanos(start))
+            database
                 .query(
+                    tables
+                        .sql("count_recent_ends")
+                        .with("start", start)
+                        .with("period", period.toNanos()),
                     (row, _) ->
                         new Queues.Ends(
                             new WorkType(row.getString("type")),
@@ -266,13 +275,11 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
     byte[] last = Columns.id(new JobId(new UUID(-1, -1)));
     for (byte[] from = {}; !Arrays.equals(from, last); ) {
       byte[] to =
-          reads
-              .sql(tables.sql("end_of_keys"))
-              .param(from)
-              .query((row, _) -> row.getBytes(1))
+          database
+              .query(tables.sql("end_of_keys").with("after", from), (row, _) -> row.getBytes(1))
               .optional()
               .orElse(last);
-      reads.sql(tables.sql("count_keys")).params(from, to).query(add);
+      database.forEachRow(tables.sql("count_keys").with("after", from).with("up_to", to), add);
       from = to;
     }
     keys = counted;

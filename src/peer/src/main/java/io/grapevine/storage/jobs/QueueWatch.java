@@ -112,7 +112,7 @@ final class QueueWatch implements AutoCloseable {
     this.tables = tables;
     this.claims = claims;
     this.clock = clock;
-    this.lanes = new LaneScan(tables, database.reads(), claims.cursors());
+    this.lanes = new LaneScan(tables, database, claims.cursors());
   }
 
   void start(Ownership owner) {
@@ -173,7 +173,7 @@ final class QueueWatch implements AutoCloseable {
       hasMore |= end(cancelled());
     }
     if (!look.nextExpiry().isAfter(now)) {
-      hasMore |= expire(Columns.nanos(now));
+      hasMore |= expire(now);
     }
     Instant next =
         min(now.plus(min(rulesIn, scan(owner))), min(look.nextDueAt(), look.nextExpiry()));
@@ -188,7 +188,7 @@ final class QueueWatch implements AutoCloseable {
 
   private boolean promote() {
     GroupWriter.Call<Promotion.Result> pass =
-        batch -> new Promotion(batch, tables, database.dialect(), clock.instant()).run();
+        batch -> new Promotion(batch, tables, clock.instant()).run();
     Promotion.Result result = StoreFailures.join(database.writer().call(pass));
     if (!result.filledLanes().isEmpty()) {
       lanes
@@ -252,22 +252,29 @@ final class QueueWatch implements AutoCloseable {
    * Ends some jobs whose time is over, unless a pause has given them more. Returns whether there
    * were any.
    */
-  private boolean expire(long now) {
+  private boolean expire(Instant now) {
     // Without statistics, only the planner settings of the writer keep PostgreSQL from sorting all
     // expired jobs.
     GroupWriter.Call<List<Doomed>> find =
-        batch -> batch.query(tables.sql("expired_jobs"), QueueWatch::doomed, now, MAX_ENDING);
+        batch ->
+            batch.query(
+                tables.sql("expired_jobs").with("now", now).with("limit", MAX_ENDING),
+                QueueWatch::doomed);
     List<Doomed> found = StoreFailures.join(database.writer().call(find));
-    String ids = database.dialect().anyOf(found.stream().map(Doomed::id).toList());
+    List<JobId> ids = found.stream().map(Doomed::id).toList();
     GroupWriter.Call<List<JobId>> postpone =
-        batch -> batch.query(tables.sql("postpone_expiry"), JobTables::id, now, now, ids, now);
+        batch ->
+            batch.query(
+                tables.sql("postpone_expiry").with("now", now).with("ids", ids), JobTables::id);
     Set<JobId> spared = Set.copyOf(StoreFailures.join(database.writer().call(postpone)));
     return end(found.stream().filter(job -> !spared.contains(job.id())).toList())
         || !spared.isEmpty();
   }
 
   private List<Doomed> cancelled() {
-    return database.query(tables.sql("cancelled_jobs"), QueueWatch::doomed, MAX_ENDING).list();
+    return database
+        .query(tables.sql("cancelled_jobs").with("limit", MAX_ENDING), QueueWatch::doomed)
+        .list();
   }
 
   private static Doomed doomed(ResultSet row, int number) throws SQLException {

@@ -13,6 +13,7 @@ import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Dialect;
 import io.grapevine.storage.sql.GroupWriter;
+import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;
 import java.sql.ResultSet;
@@ -34,7 +35,6 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import org.springframework.jdbc.core.RowMapper;
-import org.springframework.jdbc.core.simple.JdbcClient;
 
 /**
  * Deletes finished jobs that are too old or too many, a few in each transaction, so that other
@@ -72,11 +72,6 @@ final class Retention implements AutoCloseable {
    */
   private static final Duration MIN_LARGE_KEPT = Duration.ofMinutes(10);
 
-  // A job that fails one of these two conditions is neither deleted nor counted.
-  private static final String SMALL_OR_OLD =
-      "(content_size <= " + Bytes.MAX_ARRAY + " OR finished_at < ?)";
-  private static final String NO_CALLBACK = "id NOT IN " + SqlCallbackStore.PENDING_JOBS;
-
   /** The rows that one statement counts. */
   private static final int ROWS_PER_COUNT = 50_000;
 
@@ -110,7 +105,7 @@ final class Retention implements AutoCloseable {
   private final Database database;
   private final JobTables tables;
   private final QueueCounts counts;
-  private final JdbcClient reads;
+
   private final JobStoreConfig config;
   private final InstantSource clock;
   private final Consumer<JobId> listener;
@@ -136,7 +131,7 @@ final class Retention implements AutoCloseable {
       InstantSource clock,
       Consumer<JobId> listener) {
     this.database = database;
-    this.reads = database.reads();
+
     this.tables = tables;
     this.counts = counts;
     this.config = config;
@@ -202,14 +197,14 @@ final class Retention implements AutoCloseable {
 
   /** The bytes of a client's large jobs that have just finished, and cannot be deleted yet. */
   long bytesSparedFor(String client) {
-    String sum =
-        "SELECT coalesce(sum(content_size), 0) FROM jobs WHERE outcome IN ('SUCCEEDED', 'FAILED',"
-            + " 'REFUSED', 'CANCELLED', 'EXPIRED') AND client = ? AND finished_at >= ? AND"
-            + " content_size > ? AND parent IS NULL";
-    return reads
-        .sql(sum)
-        .params(client, sparedSince(), Bytes.MAX_ARRAY)
-        .query((row, _) -> row.getLong(1))
+    return database
+        .query(
+            tables
+                .sql("spared_bytes")
+                .with("client", client)
+                .with("spared_since", sparedSince())
+                .with("max_small_size", Bytes.MAX_ARRAY),
+            (row, _) -> row.getLong(1))
         .single();
   }
 
@@ -252,20 +247,21 @@ final class Retention implements AutoCloseable {
       throws SQLException {
     List<Payload> oldest =
         batch.query(
-            tables.sql("next_payloads"),
+            tables
+                .sql("next_payloads")
+                .with("max_small_size", Bytes.MAX_ARRAY)
+                .with("spared_since", sparedSince)
+                .with("limit", JOBS_PER_WRITE),
             (row, _) ->
                 new Payload(
-                    Columns.job(row, "id"), row.getString("client"), row.getLong("payload_size")),
-            Bytes.MAX_ARRAY,
-            sparedSince,
-            JOBS_PER_WRITE);
+                    Columns.job(row, "id"), row.getString("client"), row.getLong("payload_size")));
     int count = 0;
     for (long sum = 0; sum < bytes && count < oldest.size(); count++) {
       sum += oldest.get(count).bytes();
     }
-    String ids = database.dialect().anyOf(oldest.stream().limit(count).map(Payload::job).toList());
-    batch.execute(tables.sql("drop_payloads"), new byte[0], ids);
-    batch.execute(tables.sql("discount_payloads"), ids);
+    List<JobId> ids = oldest.stream().limit(count).map(Payload::job).toList();
+    batch.execute(tables.sql("drop_payloads").with("payload", new byte[0]).with("jobs", ids));
+    batch.execute(tables.sql("discount_payloads").with("ids", ids));
     return oldest.subList(0, count);
   }
 
@@ -302,16 +298,22 @@ final class Retention implements AutoCloseable {
 
   /** Deletes up to so many of the oldest keys whose jobs are gone, and returns their number. */
   private long deleteKeys(String client, Duration minAge, long wanted) {
-    long before = Columns.nanos(clock.instant().minus(minAge));
-    String any =
-        "SELECT 1 FROM job_keys WHERE outcome IS NOT NULL AND client = ? AND submitted_at < ? ORDER"
-            + " BY submitted_at LIMIT 1";
+    Instant before = clock.instant().minus(minAge);
+    Sql any = tables.sql("has_old_keys").with("client", client).with("before", before);
     long deleted = 0;
     while (deleted < wanted
         && !task.isClosed()
-        && !reads.sql(any).params(client, before).query(Integer.class).list().isEmpty()) {
+        && !database.query(any, (_, _) -> true).list().isEmpty()) {
       long limit = Math.min(wanted - deleted, KEYS_PER_WRITE);
-      deleted += call(batch -> batch.execute(tables.sql("delete_old_keys"), client, before, limit));
+      deleted +=
+          call(
+              batch ->
+                  batch.execute(
+                      tables
+                          .sql("delete_old_keys")
+                          .with("client", client)
+                          .with("before", before)
+                          .with("limit", limit)));
     }
     return deleted;
   }
@@ -332,14 +334,15 @@ final class Retention implements AutoCloseable {
       portion =
           database
               .query(
-                  tables.sql("count_finished"),
-                  Sum::of,
-                  Bytes.MAX_ARRAY,
-                  sparedSince(),
-                  last.outcome(),
-                  last.client(),
-                  last.latest(),
-                  ROWS_PER_COUNT)
+                  tables
+                      .sql("count_finished")
+                      .with("max_small_size", Bytes.MAX_ARRAY)
+                      .with("spared_since", sparedSince())
+                      .with("last_outcome", last.outcome())
+                      .with("last_client", last.client())
+                      .with("last_finished_at", last.latest())
+                      .with("limit", ROWS_PER_COUNT),
+                  Sum::of)
               .list();
       rows = portion.stream().mapToLong(Sum::rows).sum();
       for (Sum sum : portion) {
@@ -368,20 +371,15 @@ final class Retention implements AutoCloseable {
   private Size deleteOldest(Account account, long sparedSince, long before, Size surplus) {
     List<Finished> oldest =
         finished(
-            "outcome = ? AND client = ? AND finished_at >= ? AND finished_at < ? AND awaited IS"
-                + " NULL AND parent IS NULL AND "
-                + tables.sql("not_needed_by_retry")
-                + " AND "
-                + SMALL_OR_OLD
-                + " AND "
-                + NO_CALLBACK
-                + " ORDER BY finished_at LIMIT ?",
-            account.outcome.name(),
-            account.client,
-            account.oldest,
-            before,
-            sparedSince,
-            JOBS_PER_WRITE);
+            tables
+                .sql("oldest_finished")
+                .with("outcome", account.outcome)
+                .with("client", account.client)
+                .with("oldest", account.oldest)
+                .with("before", before)
+                .with("max_small_size", Bytes.MAX_ARRAY)
+                .with("spared_since", sparedSince)
+                .with("limit", JOBS_PER_WRITE));
     List<Finished> jobs = covering(surplus, oldest);
     if (jobs.isEmpty()) {
       return Size.ZERO;
@@ -409,14 +407,12 @@ final class Retention implements AutoCloseable {
    * Only the planner settings of the writer keep PostgreSQL from sorting a whole account for each
    * portion.
    */
-  private List<Finished> finished(String condition, Object... values) {
-    String sql =
-        "SELECT id, content_size, finished_at FROM jobs WHERE outcome IS NOT NULL AND " + condition;
+  private List<Finished> finished(Sql query) {
     RowMapper<Finished> mapper =
         (row, _) ->
             new Finished(
                 Columns.job(row, "id"), row.getLong("content_size"), row.getLong("finished_at"));
-    return call(batch -> batch.query(sql, mapper, values));
+    return call(batch -> batch.query(query, mapper));
   }
 
   /** Deletes jobs, except those whose rows are locked. */
@@ -462,7 +458,9 @@ final class Retention implements AutoCloseable {
   }
 
   private long freePages() {
-    return reads.sql("PRAGMA freelist_count").query((row, number) -> row.getLong(1)).single();
+    return database
+        .query(database.sql("PRAGMA freelist_count"), (row, number) -> row.getLong(1))
+        .single();
   }
 
   private <T> T call(GroupWriter.Call<T> call) {

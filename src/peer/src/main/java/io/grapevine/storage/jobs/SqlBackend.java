@@ -57,7 +57,7 @@ public final class SqlBackend implements AutoCloseable {
     this.clock = clock;
     this.tables = new JobTables(self, database, clock);
     this.lease = new Lease(self, database, config);
-    this.counts = new QueueCounts(tables, database.reads());
+    this.counts = new QueueCounts(tables, database);
     this.queues = new SqlQueues(database, counts, clock, this::wake);
     this.claims =
         new Claims(

@@ -8,6 +8,8 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.Sql;
+import io.grapevine.storage.sql.Statements;
 import io.grapevine.storage.sql.WhereClause;
 import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;
@@ -32,17 +34,9 @@ import org.springframework.jdbc.core.RowMapper;
  * worst repeat a callback, which receivers have to expect anyway.
  */
 final class SqlCallbackStore implements CallbackStore {
-  /** A subquery for the ids of the jobs and batches whose callbacks are pending. */
-  static final String PENDING_JOBS =
-      "(SELECT job FROM callbacks WHERE next_attempt_at IS NOT NULL)";
 
   private static final String STATUS =
       "state, attempts, last_attempt_at, last_error, next_attempt_at";
-
-  private static final String COMPARE_AND_SET =
-      "UPDATE callbacks SET state = ?, attempts = ?, last_attempt_at = ?, last_error = ?,"
-          + " next_attempt_at = ? WHERE job = ? AND attempts = ? AND next_attempt_at IS NOT NULL"
-          + " RETURNING attempts";
 
   /**
    * Matches the scheme, host and port of a URL. A backslash starts the path, as it does in the HTTP
@@ -53,6 +47,7 @@ final class SqlCallbackStore implements CallbackStore {
 
   private final PeerId self;
   private final Database database;
+  private final Statements sql;
   private final JobTables tables;
 
   /** Absent if this peer sends no callbacks. It then leaves them to the other requesters. */
@@ -61,6 +56,7 @@ final class SqlCallbackStore implements CallbackStore {
   SqlCallbackStore(PeerId self, Database database, JobTables tables) {
     this.self = self;
     this.database = database;
+    this.sql = database.statements(SqlCallbackStore.class, "callbacks.sql");
     this.tables = tables;
     // A requester that has stopped leaves its callbacks to the others.
     database.notifications().subscribe(Lease.HINT, this::added);
@@ -70,11 +66,11 @@ final class SqlCallbackStore implements CallbackStore {
   void insert(WriteBatch batch, JobSpec job, CallbackStatus status) throws SQLException {
     String owner = listener == null ? "" : self.toString();
     batch.add(
-        "INSERT INTO callbacks ("
-            + STATUS
-            + ", job, owner, client, receiver) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)"
-            + " ON CONFLICT DO NOTHING",
-        row(status, Columns.id(job.id()), owner, job.client(), receiver(job)));
+        withStatus("insert", status)
+            .with("job", job.id())
+            .with("owner", owner)
+            .with("client", job.client())
+            .with("receiver", receiver(job)));
   }
 
   /** The host and port of the URL, such as {@code hooks.example:443}; empty if it has none. */
@@ -99,15 +95,15 @@ final class SqlCallbackStore implements CallbackStore {
 
   /** Empty if the job has no callback or has not ended. */
   Optional<CallbackStatus> status(JobId job) {
-    WhereClause where = new WhereClause().and("job = ?", Columns.id(job));
+    WhereClause where = new WhereClause().and("job = :job", "job", job);
     return query(STATUS, where, "", (row, _) -> status(row)).stream().findFirst();
   }
 
   @Override
   public List<Entry> pending(Set<String> exceptReceivers, Set<String> exceptClients, int limit) {
     WhereClause where = pendingHere();
-    exceptReceivers.forEach(receiver -> where.and("receiver <> ?", receiver));
-    exceptClients.forEach(client -> where.and("client <> ?", client));
+    exceptReceivers.forEach(receiver -> where.and("receiver <> :receiver", "receiver", receiver));
+    exceptClients.forEach(client -> where.and("client <> :client", "client", client));
     return query(
         "job, client, receiver, " + STATUS,
         where,
@@ -127,9 +123,10 @@ final class SqlCallbackStore implements CallbackStore {
     return new WhereClause()
         .and("next_attempt_at IS NOT NULL")
         .and(
-            "(owner IN (?, '') OR owner NOT IN (SELECT peer FROM owners WHERE lease_until >= %s))"
-                .formatted(database.dialect().nowMillis()),
-            self.toString());
+            "(owner IN (:self, '') OR owner NOT IN (SELECT peer FROM ${schema}.owners WHERE"
+                + " lease_until >= ${nowMillis}))",
+            "self",
+            self);
   }
 
   @Override
@@ -165,31 +162,33 @@ final class SqlCallbackStore implements CallbackStore {
         });
   }
 
-  private static boolean compareAndSet(WriteBatch batch, Entry next, int expectedAttempts)
+  private boolean compareAndSet(WriteBatch batch, Entry next, int expectedAttempts)
       throws SQLException {
-    var values = row(next.status(), Columns.id(next.job()), expectedAttempts);
-    return !batch.query(COMPARE_AND_SET, (_, _) -> true, values).isEmpty();
+    Sql change =
+        withStatus("compare_and_set", next.status())
+            .with("job", next.job())
+            .with("expected_attempts", expectedAttempts);
+    return !batch.query(change, (_, _) -> true).isEmpty();
   }
 
   private <T> List<T> query(String columns, WhereClause where, String end, RowMapper<T> mapper) {
-    String sql = "SELECT " + columns + " FROM callbacks" + where + end;
-    return StoreFailures.read(database.query(sql, mapper, where.values().toArray())::list);
+    Sql query =
+        where.bind(database.sql("SELECT " + columns + " FROM ${schema}.callbacks" + where + end));
+    return StoreFailures.read(database.query(query, mapper)::list);
   }
 
   private void write(Write write) {
     StoreFailures.join(database.writer().submit(write));
   }
 
-  /** The values of the {@link #STATUS} columns, followed by others. */
-  private static @Nullable Object[] row(CallbackStatus status, Object... others) {
-    List<@Nullable Object> row = new ArrayList<>();
-    row.add(status.state().name());
-    row.add(status.attempts());
-    row.add(status.lastAttemptAt() == null ? null : Columns.nanos(status.lastAttemptAt()));
-    row.add(status.lastError());
-    row.add(status.nextAttemptAt() == null ? null : Columns.nanos(status.nextAttemptAt()));
-    row.addAll(List.of(others));
-    return row.toArray();
+  /** Binds the {@link #STATUS} columns of a statement. */
+  private Sql withStatus(String statement, CallbackStatus status) {
+    return sql.get(statement)
+        .with("state", status.state())
+        .with("attempts", status.attempts())
+        .with("last_attempt_at", status.lastAttemptAt())
+        .with("last_error", status.lastError())
+        .with("next_attempt_at", status.nextAttemptAt());
   }
 
   private static Entry entry(ResultSet row) throws SQLException {

@@ -21,6 +21,7 @@ import io.grapevine.job.data.Digest;
 import io.grapevine.storage.sql.BlobStore;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.Statements;
 import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;
@@ -68,16 +69,16 @@ final class SqlJobFiles implements JobFiles {
   SqlJobFiles(Database database, InstantSource clock) {
     this.database = database;
     this.blobs = database.blobs();
-    this.sql = new Statements(SqlJobFiles.class, "files.sql", database.dialect());
+    this.sql = database.statements(SqlJobFiles.class, "files.sql");
     this.clock = clock;
   }
 
-  String sql(String name) {
+  Sql sql(String name) {
     return sql.get(name);
   }
 
-  <T> List<T> query(String name, RowMapper<T> mapper, Object... values) {
-    return StoreFailures.read(database.query(sql(name), mapper, values)::list);
+  <T> List<T> query(Sql query, RowMapper<T> mapper) {
+    return StoreFailures.read(database.query(query, mapper)::list);
   }
 
   // Writing
@@ -178,37 +179,40 @@ final class SqlJobFiles implements JobFiles {
       WriteBatch batch, JobId job, String client, Role role, Blob blob, @Nullable String mediaType)
       throws SQLException {
     batch.add(
-        sql("insert_use"),
-        Columns.id(job),
-        blob.digest().toBytes(),
-        role.name(),
-        client,
-        blob.size(),
-        mediaType,
-        Columns.nanos(clock.instant()));
+        sql("insert_use")
+            .with("job", job)
+            .with("digest", blob.digest())
+            .with("role", role)
+            .with("client", client)
+            .with("size", blob.size())
+            .with("media_type", mediaType)
+            .with("since", clock.instant()));
   }
 
   /** Lets a job use whatever blobs the result of another one still has. */
   void shareResult(WriteBatch batch, JobId from, JobId to, Role role) throws SQLException {
-    batch.execute(sql("share_result"), Columns.id(to), role.name(), Columns.id(from));
+    batch.execute(sql("share_result").with("to_job", to).with("role", role).with("from_job", from));
   }
 
   void dropResult(WriteBatch batch, JobId job) throws SQLException {
     noteFilesOf(batch, List.of(job));
-    batch.execute(sql("delete_result_uses"), (Object) Columns.id(job));
+    batch.execute(sql("delete_result_uses").with("job", job));
   }
 
   /** Tells the next {@link FileReview} that these jobs are about to lose uses. */
   void noteFilesOf(WriteBatch batch, List<JobId> jobs) throws SQLException {
     batch.execute(
-        sql("note_files_of_jobs"),
-        ThreadLocalRandom.current().nextLong(),
-        database.dialect().anyOf(jobs));
+        sql("note_files_of_jobs")
+            .with("nonce", ThreadLocalRandom.current().nextLong())
+            .with("jobs", jobs));
   }
 
   /** Tells the next {@link FileReview} to look at the uses that depend on a job. */
   void noteChange(WriteBatch batch, JobId job) throws SQLException {
-    batch.add(sql("note_changed_job"), Columns.id(job), ThreadLocalRandom.current().nextLong());
+    batch.add(
+        sql("note_changed_job")
+            .with("job", job)
+            .with("nonce", ThreadLocalRandom.current().nextLong()));
   }
 
   /** Like {@link #noteChange} for a job that ends. A plain one without files costs no row. */
@@ -224,7 +228,7 @@ final class SqlJobFiles implements JobFiles {
 
   /** See {@link JobStore#release}. */
   void release(WriteBatch batch, JobId job) throws SQLException {
-    batch.add(sql("release_job"), (Object) Columns.id(job));
+    batch.add(sql("release_job").with("id", job));
     noteChange(batch, job);
   }
 
@@ -260,11 +264,11 @@ final class SqlJobFiles implements JobFiles {
     Write write =
         batch -> {
           batch.execute(
-              sql("delete_use"),
-              Columns.id(holder),
-              blob.digest().toBytes(),
-              Role.UPLOAD.name(),
-              Long.MAX_VALUE);
+              sql("delete_use")
+                  .with("job", holder)
+                  .with("digest", blob.digest())
+                  .with("role", Role.UPLOAD)
+                  .with("since", Long.MAX_VALUE));
           blobs.require(batch, blob);
           insertUse(batch, holder, client, Role.UPLOAD, blob, null);
         };
@@ -279,17 +283,16 @@ final class SqlJobFiles implements JobFiles {
         (row, _) ->
             new Content(
                 row.getString("media_type"), blobs.open(digest, row.getLong("size")), digest);
-    return query("file_of_job", mapper, Columns.id(job), digest.toBytes()).stream().findFirst();
+    return query(sql("file_of_job").with("job", job).with("digest", digest), mapper).stream()
+        .findFirst();
   }
 
   @Override
   public Set<Digest> keptBy(JobId job, List<Digest> digests) {
     return Set.copyOf(
         query(
-            "kept_by_job",
-            (row, _) -> Columns.digest(row, "digest"),
-            Columns.id(job),
-            database.dialect().anyDigestOf(digests)));
+            sql("kept_by_job").with("job", job).with("digests", digests),
+            (row, _) -> Columns.digest(row, "digest")));
   }
 
   @Override
@@ -304,12 +307,10 @@ final class SqlJobFiles implements JobFiles {
     Map<Digest, Long> sizes = new HashMap<>();
     var _ =
         query(
-            "sizes_for_client",
+            sql("sizes_for_client").with("client", client).with("digests", digests),
             (row, _) ->
                 row.getObject("size") != null
-                    && sizes.put(Columns.digest(row, "digest"), row.getLong("size")) == null,
-            client,
-            database.dialect().anyDigestOf(digests));
+                    && sizes.put(Columns.digest(row, "digest"), row.getLong("size")) == null);
     return sizes;
   }
 

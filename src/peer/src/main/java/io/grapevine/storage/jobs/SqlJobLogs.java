@@ -2,9 +2,9 @@ package io.grapevine.storage.jobs;
 
 import io.grapevine.coordination.JobLogs;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.JobId;
 import io.grapevine.job.LogPiece;
 import io.grapevine.job.data.Bytes;
-import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Write;
 import java.io.ByteArrayOutputStream;
@@ -22,15 +22,30 @@ record SqlJobLogs(Database database, JobTables tables) implements JobLogs {
     if (database.latestRoom().forNewJobs() < piece.text().size()) {
       return; // The reserve is for the results and outcomes of accepted jobs.
     }
-    byte[] job = Columns.id(attempt.job());
+    JobId job = attempt.job();
     Write write =
         batch -> {
           batch.execute(
-              tables.sql("trim_log"), job, attempt.number(), 0, piece.end() - LogPiece.MAX_SIZE);
+              tables
+                  .sql("trim_log")
+                  .with("job", job)
+                  .with("attempt", attempt.number())
+                  .with("after", 0)
+                  .with("up_to", piece.end() - LogPiece.MAX_SIZE));
           batch.execute(
-              tables.sql("trim_log"), job, attempt.number(), piece.start(), Long.MAX_VALUE);
+              tables
+                  .sql("trim_log")
+                  .with("job", job)
+                  .with("attempt", attempt.number())
+                  .with("after", piece.start())
+                  .with("up_to", Long.MAX_VALUE));
           batch.execute(
-              tables.sql("append_log"), attempt.number(), piece.end(), piece.text().array(), job);
+              tables
+                  .sql("append_log")
+                  .with("attempt", attempt.number())
+                  .with("ends_at", piece.end())
+                  .with("piece", piece.text().array())
+                  .with("job", job));
         };
     // Like a new job, a log is refused first when the writer falls behind.
     var _ = database.writer().submitNew(write, piece.text().size());
@@ -40,8 +55,15 @@ record SqlJobLogs(Database database, JobTables tables) implements JobLogs {
   public Optional<LogPiece> read(AttemptId attempt, long after) {
     RowMapper<LogPiece> mapper =
         (row, _) -> new LogPiece(row.getLong("ends_at"), Bytes.wrap(row.getBytes("piece")));
-    byte[] job = Columns.id(attempt.job());
-    var query = database.query(tables.sql("read_log"), mapper, job, attempt.number(), after);
+    JobId job = attempt.job();
+    var query =
+        database.query(
+            tables
+                .sql("read_log")
+                .with("job", job)
+                .with("attempt", attempt.number())
+                .with("after", after),
+            mapper);
     List<LogPiece> pieces = StoreFailures.read(query::list);
     ByteArrayOutputStream text = new ByteArrayOutputStream();
     pieces.forEach(piece -> text.writeBytes(piece.text().array()));

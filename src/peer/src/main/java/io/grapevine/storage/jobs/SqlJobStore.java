@@ -34,7 +34,6 @@ import io.grapevine.scheduler.queue.Lanes;
 import io.grapevine.storage.jobs.JobTables.KeyTakenException;
 import io.grapevine.storage.jobs.JobTables.NewJob;
 import io.grapevine.storage.jobs.UnfinishedJob.Change;
-import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.storage.sql.StoreException;
@@ -339,7 +338,11 @@ public final class SqlJobStore implements JobStore {
           // Their owner mostly writes them in this order too, which avoids deadlocks.
           for (CancelRequested request :
               requests.stream().sorted(Comparator.comparing(CancelRequested::job)).toList()) {
-            batch.add(tables.sql("cancel_job"), Columns.id(request.job()), request.reason());
+            batch.add(
+                tables
+                    .sql("cancel_job")
+                    .with("id", request.job())
+                    .with("reason", request.reason()));
           }
         };
     StoreFailures.await(writer.submit(write), CANCEL_LIMIT);
@@ -348,9 +351,9 @@ public final class SqlJobStore implements JobStore {
 
   @Override
   public void makeDue(JobId id) {
-    long now = Columns.nanos(backend.clock.instant());
+    Instant now = backend.clock.instant();
     StoreFailures.await(
-        writer.submit(batch -> batch.add(tables.sql("make_due"), now, now, Columns.id(id), now)),
+        writer.submit(batch -> batch.add(tables.sql("make_due").with("now", now).with("id", id))),
         WRITE_LIMIT);
     database.notifications().publish(SqlBackend.DUE_HINT + id);
     backend.wake();
@@ -361,11 +364,9 @@ public final class SqlJobStore implements JobStore {
     GroupWriter.Call<List<JobId>> deletion =
         batch -> {
           // A job that has just ended stays until those behind it have heard of that.
-          var _ = new Promotion(batch, tables, database.dialect(), backend.clock.instant()).run();
+          var _ = new Promotion(batch, tables, backend.clock.instant()).run();
           return tables.delete(
-              batch,
-              batch.query(
-                  tables.sql("deletable_jobs"), JobTables::id, database.dialect().anyOf(ids)));
+              batch, batch.query(tables.sql("deletable_jobs").with("ids", ids), JobTables::id));
         };
     List<JobId> deleted = StoreFailures.join(writer.call(deletion));
     backend.counts.deadJobsChanged();
@@ -593,8 +594,8 @@ public final class SqlJobStore implements JobStore {
 
   @Override
   public Set<JobId> unfinishedAmong(List<JobId> ids) {
-    String among = database.dialect().anyOf(ids);
-    return read(database.query(tables.sql("unfinished_among"), JobTables::id, among)::set);
+    return read(
+        database.query(tables.sql("unfinished_among").with("ids", ids), JobTables::id)::set);
   }
 
   @Override

@@ -15,6 +15,7 @@ import io.grapevine.network.wire.WorkMessage.Part;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.ContentColumns;
 import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.Statements;
 import io.grapevine.storage.sql.WriteBatch;
 import java.sql.ResultSet;
@@ -47,27 +48,27 @@ final class SqlJobTrees implements JobTrees {
   SqlJobTrees(Database database, JobTables tables) {
     this.database = database;
     this.tables = tables;
-    this.sql = new Statements(SqlJobTrees.class, "trees.sql", database.dialect());
+    this.sql = database.statements(SqlJobTrees.class, "trees.sql");
   }
 
-  String sql(String name) {
+  Sql sql(String name) {
     return sql.get(name);
   }
 
-  <T> List<T> query(String name, RowMapper<T> mapper, Object... values) {
-    return StoreFailures.read(database.query(sql(name), mapper, values)::list);
+  <T> List<T> query(Sql query, RowMapper<T> mapper) {
+    return StoreFailures.read(database.query(query, mapper)::list);
   }
 
   /** See {@link Database#scan}. */
-  <T> List<T> scan(String name, RowMapper<T> mapper, Object... values) {
-    return StoreFailures.read(() -> database.scan(sql(name), mapper, values));
+  <T> List<T> scan(Sql query, RowMapper<T> mapper) {
+    return StoreFailures.read(() -> database.scan(query, mapper));
   }
 
   @Override
   public Counts counts(JobId parent) {
     RowMapper<Counts> mapper =
         (row, _) -> ParentState.of(row.getString("state")).counts(row.getInt("running"));
-    return query("count_children", mapper, (Object) Columns.id(parent)).stream()
+    return query(sql("count_children").with("job", parent), mapper).stream()
         .findFirst()
         .orElse(Counts.NONE);
   }
@@ -87,14 +88,18 @@ final class SqlJobTrees implements JobTrees {
                   ? List.of()
                   : files.stream().limit(FILES_NAMED).map(FileEntry::name).toList());
         };
-    byte[] id = Columns.id(child.id());
-    return query("part_of", mapper, id, id).stream().findFirst();
+    return query(sql("part_of").with("job", child.id()), mapper).stream().findFirst();
   }
 
   @Override
   public List<Ended> endedAfter(JobId parent, int sequence) {
     List<Ended> page =
-        query("ended_by_sequence", this::ended, Columns.id(parent), sequence, sequence + PAGE);
+        query(
+            sql("ended_by_sequence")
+                .with("parent", parent)
+                .with("after", sequence)
+                .with("up_to", sequence + PAGE),
+            this::ended);
     List<JobId> failed = page.stream().filter(it -> it.failure() != null).map(Ended::job).toList();
     Map<JobId, Job> jobs =
         failed.isEmpty() ? Map.of() : StoreFailures.read(() -> tables.findAll(failed));
@@ -121,7 +126,12 @@ final class SqlJobTrees implements JobTrees {
    * their failures.
    */
   List<Ended> inOrder(JobId parent, int place) {
-    return query("ended_by_place", this::ended, Columns.id(parent), place, place + PAGE);
+    return query(
+        sql("ended_by_place")
+            .with("parent", parent)
+            .with("after", place)
+            .with("up_to", place + PAGE),
+        this::ended);
   }
 
   private Ended ended(ResultSet row, int number) throws SQLException {
@@ -146,49 +156,47 @@ final class SqlJobTrees implements JobTrees {
 
   @Override
   public int sequenceOf(JobId parent, int place) {
-    return query("sequence_of", (row, _) -> row.getInt("ended"), Columns.id(parent), place).stream()
+    return query(
+            sql("sequence_of").with("parent", parent).with("place", place),
+            (row, _) -> row.getInt("ended"))
+        .stream()
         .findFirst()
         .orElse(0);
   }
 
   @Override
   public Optional<JobId> firstUnfinished(JobId parent) {
-    return query("first_unfinished", JobTables::id, (Object) Columns.id(parent)).stream()
+    return query(sql("first_unfinished").with("parent", parent), JobTables::id).stream()
         .findFirst();
   }
 
   @Override
   public Optional<String> obstacle(JobId parent) {
-    return query("obstacle_of", (row, _) -> row.getString("obstacle"), (Object) Columns.id(parent))
+    return query(sql("obstacle_of").with("job", parent), (row, _) -> row.getString("obstacle"))
         .stream()
         .findFirst();
   }
 
   /** Deletes some children of a parent that is gone, and returns them. Its own row goes last. */
   List<JobId> deleteChildren(WriteBatch batch, JobId parent, Instant now) throws SQLException {
-    byte[] id = Columns.id(parent);
     var next =
         batch.query(
-            sql("next_to_delete"),
-            (row, _) -> Map.entry(Columns.job(row, "job"), row.getBoolean("is_own")),
-            id,
-            PAGE);
+            sql("next_to_delete").with("parent", parent).with("limit", PAGE),
+            (row, _) -> Map.entry(Columns.job(row, "job"), row.getBoolean("is_own")));
     List<JobId> own =
         new ArrayList<>(next.stream().filter(Map.Entry::getValue).map(Map.Entry::getKey).toList());
     own.removeAll(tables.lockedElsewhere(batch, own));
     List<JobId> deleted = tables.delete(batch, own);
     List<JobId> unlinked = new ArrayList<>(deleted);
     next.stream().filter(it -> !it.getValue()).forEach(it -> unlinked.add(it.getKey()));
-    batch.execute(sql("delete_children"), id, database.dialect().anyOf(unlinked), id, PAGE);
+    batch.execute(
+        sql("delete_children").with("parent", parent).with("jobs", unlinked).with("limit", PAGE));
     if (next.isEmpty()) {
-      batch.execute(sql("delete_fan_out"), (Object) id);
+      batch.execute(sql("delete_fan_out").with("job", parent));
     }
     // A child that is locked or still awaited must not cause a busy loop.
     Instant again = now.plusSeconds(unlinked.isEmpty() && !next.isEmpty() ? 1 : 0);
-    batch.execute(
-        tables.sql("wake_parents"),
-        Columns.nanos(again),
-        database.dialect().anyOf(List.of(parent)));
+    batch.execute(tables.sql("wake_parents").with("wake_at", again).with("jobs", List.of(parent)));
     return deleted;
   }
 }

@@ -5,6 +5,8 @@ import io.grapevine.coordination.PeerNames.Entry;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.Sql;
+import io.grapevine.storage.sql.Statements;
 import io.grapevine.storage.sql.StoreException;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -16,9 +18,11 @@ import org.springframework.dao.DataAccessException;
 /** The names of peers in SQL. Requesters on the same database share them. */
 public final class SqlPeerNames implements PeerNames.Archive {
   private final Database database;
+  private final Statements sql;
 
   public SqlPeerNames(Database database) {
     this.database = database;
+    this.sql = database.statements(SqlPeerNames.class, "names.sql");
   }
 
   /**
@@ -30,20 +34,15 @@ public final class SqlPeerNames implements PeerNames.Archive {
   public Map<PeerId, Entry> load() {
     SequencedMap<PeerId, Entry> names = new LinkedHashMap<>();
     try {
-      database
-          .reads()
-          .sql(
-              "SELECT peer, name, last_seen, departed FROM peer_names"
-                  + " ORDER BY departed, last_seen DESC LIMIT ?")
-          .param(2 * PeerNames.MAX_SIZE)
-          .query(
-              row -> {
-                long millis = row.getLong("last_seen");
-                Instant seen = millis == 0 ? null : Instant.ofEpochMilli(millis);
-                names.putFirst(
-                    Columns.peer(row, "peer"),
-                    new Entry(row.getString("name"), seen, row.getBoolean("departed")));
-              });
+      database.forEachRow(
+          sql.get("load").with("limit", 2 * PeerNames.MAX_SIZE),
+          row -> {
+            long millis = row.getLong("last_seen");
+            Instant seen = millis == 0 ? null : Instant.ofEpochMilli(millis);
+            names.putFirst(
+                Columns.peer(row, "peer"),
+                new Entry(row.getString("name"), seen, row.getBoolean("departed")));
+          });
       return names;
     } catch (DataAccessException broken) {
       throw new StoreException(
@@ -53,9 +52,10 @@ public final class SqlPeerNames implements PeerNames.Archive {
 
   @Override
   public Optional<String> find(PeerId peer) {
-    String sql = "SELECT name FROM peer_names WHERE peer = ?";
     try {
-      return database.query(sql, (row, _) -> row.getString("name"), peer.toString()).optional();
+      return database
+          .query(sql.get("find").with("peer", peer), (row, _) -> row.getString("name"))
+          .optional();
     } catch (DataAccessException _) {
       return Optional.empty();
     }
@@ -64,22 +64,20 @@ public final class SqlPeerNames implements PeerNames.Archive {
   @Override
   public void keep(PeerId peer, Entry entry) {
     write(
-        "INSERT INTO peer_names (peer, name, last_seen, departed) VALUES (?, ?, ?, ?)"
-            + " ON CONFLICT (peer) DO UPDATE SET name = excluded.name,"
-            + " last_seen = excluded.last_seen, departed = excluded.departed",
-        peer.toString(),
-        entry.name(),
-        entry.lastSeen() == null ? 0L : entry.lastSeen().toEpochMilli(),
-        entry.hasDeparted() ? 1 : 0);
+        sql.get("keep")
+            .with("peer", peer)
+            .with("name", entry.name())
+            .with("last_seen", entry.lastSeen() == null ? 0L : entry.lastSeen().toEpochMilli())
+            .with("departed", entry.hasDeparted()));
   }
 
   @Override
   public void remove(PeerId peer) {
-    write("DELETE FROM peer_names WHERE peer = ?", peer.toString());
+    write(sql.get("remove").with("peer", peer));
   }
 
   /** Writes in the background. A failure is harmless, because peers announce their names again. */
-  private void write(String sql, Object... values) {
-    var _ = database.writer().submit(rows -> rows.add(sql, values));
+  private void write(Sql change) {
+    var _ = database.writer().submit(rows -> rows.add(change));
   }
 }

@@ -10,6 +10,7 @@ import io.grapevine.ledger.WorkRole;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.Statements;
 import io.grapevine.storage.sql.StoreLock;
 import io.grapevine.storage.sql.Write;
@@ -70,7 +71,7 @@ final class SqlQueues implements Queues {
    */
   SqlQueues(Database database, QueueCounts counts, InstantSource clock, Runnable changed) {
     this.database = database;
-    this.sql = new Statements(SqlQueues.class, "queues.sql", database.dialect());
+    this.sql = database.statements(SqlQueues.class, "queues.sql");
     this.counts = counts;
     this.clock = clock;
     this.changed = changed;
@@ -79,7 +80,8 @@ final class SqlQueues implements Queues {
   /** Reads the rules of all queues that have ever had one. */
   Map<WorkType, Rules> look() {
     long now = Columns.nanos(clock.instant());
-    var query = database.query(sql.get("select_rules"), (row, _) -> rules(row, now), now, now);
+    var query =
+        database.query(sql.get("select_rules").with("now", now), (row, _) -> rules(row, now));
     Map<WorkType, Rules> all =
         StoreFailures.read(query::list).stream()
             .collect(Collectors.toMap(Rules::type, rules -> rules));
@@ -152,12 +154,13 @@ final class SqlQueues implements Queues {
     BackoffPolicy backoff = defaults.backoff();
     change(
         type,
-        "set_defaults",
-        timeout == null ? null : NANOSECONDS.convert(timeout),
-        defaults.maxAttempts(),
-        backoff == null ? null : NANOSECONDS.convert(backoff.initial()),
-        backoff == null ? null : NANOSECONDS.convert(backoff.max()),
-        type.name());
+        sql.get("set_defaults")
+            .with("attempt_timeout", timeout == null ? null : NANOSECONDS.convert(timeout))
+            .with("max_attempts", defaults.maxAttempts())
+            .with(
+                "backoff_initial", backoff == null ? null : NANOSECONDS.convert(backoff.initial()))
+            .with("backoff_max", backoff == null ? null : NANOSECONDS.convert(backoff.max()))
+            .with("type", type));
   }
 
   /** Counts the start of an award in its transaction. Returns false if the rules forbid it. */
@@ -169,10 +172,10 @@ final class SqlQueues implements Queues {
    * Takes the locks for the rules of a type. Returns false if it has none, and so needs no lock.
    */
   boolean lockRules(WriteBatch batch, WorkType type) throws SQLException {
-    if (batch.exists(sql.get("is_unrestricted"), type.name())) {
+    if (batch.exists(sql.get("is_unrestricted").with("type", type))) {
       return false;
     }
-    StoreLock.KEYS_AND_RATES.acquire(batch, database.dialect());
+    StoreLock.KEYS_AND_RATES.acquire(batch);
     var _ = batch.exists(sql.get("lock_rates"));
     return true;
   }
@@ -186,7 +189,8 @@ final class SqlQueues implements Queues {
     Rules rules =
         batch
             .query(
-                sql.get("select_rules_of_type"), (row, _) -> rules(row, now), now, now, type.name())
+                sql.get("select_rules_of_type").with("now", now).with("type", type),
+                (row, _) -> rules(row, now))
             .getFirst();
     int starts =
         rules.startBudget().isPaused() ? 0 : Math.min(wanted, rules.startBudget().starts());
@@ -194,8 +198,11 @@ final class SqlQueues implements Queues {
       long period = rules.rate().per().toNanos();
       long bucket = period / BUCKETS;
       batch.execute(
-          sql.get("count_starts"), type.name(), Math.ceilDiv(now, bucket) * bucket, starts);
-      batch.add(sql.get("forget_starts"), type.name(), now - period);
+          sql.get("count_starts")
+              .with("type", type)
+              .with("at", Math.ceilDiv(now, bucket) * bucket)
+              .with("starts", starts));
+      batch.add(sql.get("forget_starts").with("type", type).with("up_to", now - period));
     }
     return starts;
   }
@@ -225,8 +232,12 @@ final class SqlQueues implements Queues {
 
   @Override
   public void setPaused(WorkType type, boolean isPaused) {
-    int paused = isPaused ? 1 : 0;
-    change(type, "set_paused", paused, Columns.nanos(clock.instant()), type.name(), paused);
+    change(
+        type,
+        sql.get("set_paused")
+            .with("paused", isPaused)
+            .with("changed_at", clock.instant())
+            .with("type", type));
   }
 
   @Override
@@ -238,15 +249,15 @@ final class SqlQueues implements Queues {
   public void setRateLimit(WorkType type, @Nullable Rate limit) {
     change(
         type,
-        "set_rate",
-        limit == null ? null : limit.jobs(),
-        limit == null ? null : limit.per().toNanos(),
-        type.name());
+        sql.get("set_rate")
+            .with("rate_jobs", limit == null ? null : limit.jobs())
+            .with("rate_per", limit == null ? null : limit.per().toNanos())
+            .with("type", type));
   }
 
   @Override
   public void setReward(WorkType type, long reward) {
-    change(type, "set_reward", reward, type.name());
+    change(type, sql.get("set_reward").with("reward", reward).with("type", type));
   }
 
   @Override
@@ -259,13 +270,13 @@ final class SqlQueues implements Queues {
         .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
   }
 
-  private void change(WorkType type, String statement, @Nullable Object... values) {
+  private void change(WorkType type, Sql update) {
     Write write =
         batch -> {
-          batch.add(sql.get("insert_queue"), type.name());
-          batch.add(sql.get(statement), values);
-          long now = Columns.nanos(clock.instant());
-          batch.add(sql.get("close_bucket"), now, type.name(), now);
+          batch.add(sql.get("insert_queue").with("type", type));
+          batch.add(update);
+          Instant now = clock.instant();
+          batch.add(sql.get("close_bucket").with("now", now).with("type", type));
         };
     StoreFailures.await(database.writer().submit(write), WRITE_LIMIT);
     changed.run();

@@ -11,6 +11,8 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.ContentColumns;
 import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.Sql;
+import io.grapevine.storage.sql.Statements;
 import io.grapevine.storage.sql.StoreException;
 import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;
@@ -21,15 +23,12 @@ import java.io.UncheckedIOException;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.core.RowMapper;
@@ -37,15 +36,10 @@ import org.springframework.jdbc.core.RowMapper;
 /** The unacknowledged results of one worker in SQL. Their blobs stay in the worker's folder. */
 public final class SqlResultStore implements ResultStore {
   private static final Logger LOG = LoggerFactory.getLogger(SqlResultStore.class);
-  private static final String BY_KEY =
-      " WHERE worker = ? AND requester = ? AND job = ? AND attempt = ? AND reservation = ?";
-
-  private static final String COLUMNS =
-      "media_type AS result_type, digest AS result_digest, whole_size AS result_whole_size";
 
   private final Database database;
+  private final Statements sql;
   private final PeerId self;
-  private final String worker;
 
   /** The result writes that are in progress. */
   private final Map<Assignment, CompletableFuture<Void>> storing = new ConcurrentHashMap<>();
@@ -53,23 +47,17 @@ public final class SqlResultStore implements ResultStore {
   /** Creates the store for one worker, in a database that other workers may share. */
   public SqlResultStore(Database database, PeerId worker) {
     this.database = database;
+    this.sql = database.statements(SqlResultStore.class, "results.sql");
     this.self = worker;
-    this.worker = worker.toString();
   }
 
   @Override
   public CompletableFuture<List<StoredResult>> recall() {
-    String sql =
-        "SELECT requester, job, attempt, reservation, finished_at, run_time, payload_size,"
-            + " length(content) AS size, "
-            + COLUMNS
-            + ", CASE WHEN whole_size IS NOT NULL THEN content END AS result FROM worker_results"
-            + " WHERE worker = ?";
-    return soundRows(sql, (row, _) -> about(row));
+    return soundRows(sql.get("recall").with("worker", self), (row, _) -> about(row));
   }
 
   /** Reads the rows of this worker. A damaged one is left out, so that the others are not lost. */
-  private <T> CompletableFuture<List<T>> soundRows(String sql, RowMapper<T> mapper) {
+  private <T> CompletableFuture<List<T>> soundRows(Sql query, RowMapper<T> mapper) {
     RowMapper<Optional<T>> ifSound =
         (row, number) -> {
           try {
@@ -83,10 +71,7 @@ public final class SqlResultStore implements ResultStore {
           }
         };
     return read(
-        () ->
-            database.query(sql, ifSound, worker).list().stream()
-                .flatMap(Optional::stream)
-                .toList());
+        () -> database.query(query, ifSound).list().stream().flatMap(Optional::stream).toList());
   }
 
   /** Describes a result, and pins its blobs. */
@@ -152,24 +137,17 @@ public final class SqlResultStore implements ResultStore {
   }
 
   private void insert(WriteBatch batch, StoredResult about, Content result) throws SQLException {
-    List<@Nullable Object> row = new ArrayList<>(key(about.assignment()));
-    Collections.addAll(
-        row,
-        Columns.nanos(about.since()),
-        about.usage().runTime().toNanos(),
-        about.usage().payloadSize());
-    row.addAll(ContentColumns.of(result));
-    batch.add(
-        "INSERT INTO worker_results (worker, requester, job, attempt, reservation, finished_at,"
-            + " run_time, payload_size, media_type, digest, content, whole_size)"
-            + " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
-        row.toArray());
+    Sql row =
+        withKey("insert", about.assignment())
+            .with("finished_at", about.since())
+            .with("run_time", about.usage().runTime().toNanos())
+            .with("payload_size", about.usage().payloadSize());
+    batch.add(ContentColumns.bind(row, "result", result));
   }
 
   @Override
   public CompletableFuture<Optional<Content>> load(Assignment assignment) {
-    String sql = "SELECT " + COLUMNS + ", content AS result FROM worker_results" + BY_KEY;
-    var query = database.query(sql, (row, _) -> pinned(row, assignment), key(assignment).toArray());
+    var query = database.query(withKey("load", assignment), (row, _) -> pinned(row, assignment));
     return read(query::optional).thenApply(result -> result.map(SqlResultStore::checked));
   }
 
@@ -186,8 +164,7 @@ public final class SqlResultStore implements ResultStore {
    */
   @Override
   public void forget(Assignment assignment) {
-    Object[] key = key(assignment).toArray();
-    Write delete = rows -> rows.add("DELETE FROM worker_results" + BY_KEY, key);
+    Write delete = rows -> rows.add(withKey("delete", assignment));
     CompletableFuture<Void> stored = storing.remove(assignment);
     var _ =
         stored == null
@@ -202,13 +179,13 @@ public final class SqlResultStore implements ResultStore {
         new ReservationId(row.getLong("reservation")));
   }
 
-  private List<Object> key(Assignment assignment) {
-    return List.of(
-        worker,
-        assignment.requester().toString(),
-        Columns.id(assignment.attempt().job()),
-        assignment.attempt().number(),
-        assignment.reservation().value());
+  private Sql withKey(String statement, Assignment assignment) {
+    return sql.get(statement)
+        .with("worker", self)
+        .with("requester", assignment.requester())
+        .with("job", assignment.attempt().job())
+        .with("attempt", assignment.attempt().number())
+        .with("reservation", assignment.reservation().value());
   }
 
   private static <T> CompletableFuture<T> read(Supplier<T> query) {

@@ -13,6 +13,7 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.Statements;
 import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;
@@ -38,7 +39,7 @@ final class SqlScheduleStore implements ScheduleStore {
   SqlScheduleStore(SqlBackend backend) {
     this.database = backend.database();
     this.backend = backend;
-    this.sql = new Statements(SqlScheduleStore.class, "schedules.sql", database.dialect());
+    this.sql = database.statements(SqlScheduleStore.class, "schedules.sql");
   }
 
   @Override
@@ -52,25 +53,26 @@ final class SqlScheduleStore implements ScheduleStore {
     JobSpec job = template.spec();
     Instant next = cron.next(now);
     Optional<Schedule.Definition> old = find(id).map(Schedule::definition);
-    int keepsTick = old.filter(it -> it.cron().isSameAs(cron)).isPresent() ? 1 : 0;
+    boolean keepsTick = old.filter(it -> it.cron().isSameAs(cron)).isPresent();
     write(
         batch -> {
           batch.execute(
-              sql.get("put"),
-              id.name(),
-              id.client(),
-              origin.name(),
-              cron.expression(),
-              cron.zone().getId(),
-              EventCodec.encode(template),
-              job.payload().bytes().array(),
-              Columns.nanos(next),
-              Columns.nanos(now),
-              keepsTick);
+              sql.get("put")
+                  .with("name", id.name())
+                  .with("client", id.client())
+                  .with("origin", origin)
+                  .with("cron", cron.expression())
+                  .with("zone", cron.zone().getId())
+                  .with("template", EventCodec.encode(template))
+                  .with("payload", job.payload().bytes().array())
+                  .with("next_run_at", next)
+                  .with("planned_at", now)
+                  .with("keeps_tick", keepsTick));
           // A deployment that only changes the options of a method must not cost it a run.
           if (origin != Schedule.Origin.ANNOTATION
               && old.filter(it -> it.job().withId(job.id()).equals(job)).isEmpty()) {
-            batch.execute(sql.get("cancel_waiting_job"), id.name(), id.client());
+            batch.execute(
+                sql.get("cancel_waiting_job").with("name", id.name()).with("client", id.client()));
           }
           if (isPaused != null) {
             pause(id, isPaused, next).addTo(batch);
@@ -85,43 +87,62 @@ final class SqlScheduleStore implements ScheduleStore {
   }
 
   private Write pause(Schedule.Id id, boolean isPaused, Instant next) {
-    int paused = isPaused ? 1 : 0;
     return batch ->
         batch.execute(
-            sql.get("set_paused"), paused, Columns.nanos(next), id.name(), id.client(), paused);
+            sql.get("set_paused")
+                .with("paused", isPaused)
+                .with("next_run_at", next)
+                .with("name", id.name())
+                .with("client", id.client()));
   }
 
   @Override
   public Optional<Schedule> find(Schedule.Id id) {
-    return select("find", SqlScheduleStore::schedule, id.name(), id.client()).stream().findFirst();
+    return select(
+            sql.get("find").with("name", id.name()).with("client", id.client()),
+            SqlScheduleStore::schedule)
+        .stream()
+        .findFirst();
   }
 
   @Override
   public List<Schedule> list(@Nullable String client, Schedule.Id after, int limit) {
     String own = requireNonNullElse(client, "");
-    return select("list", SqlScheduleStore::schedule, own, after.name(), after.client(), limit);
+    return select(
+        sql.get("list")
+            .with("client", own)
+            .with("after_name", after.name())
+            .with("after_client", after.client())
+            .with("limit", limit),
+        SqlScheduleStore::schedule);
   }
 
   @Override
   public long count(@Nullable String client) {
-    return select("count", (row, _) -> row.getLong(1), requireNonNullElse(client, "")).getFirst();
+    return select(
+            sql.get("count").with("client", requireNonNullElse(client, "")),
+            (row, _) -> row.getLong(1))
+        .getFirst();
   }
 
   @Override
   public void delete(Schedule.Id id) {
-    write(batch -> batch.execute(sql.get("delete"), id.name(), id.client()));
+    write(
+        batch ->
+            batch.execute(sql.get("delete").with("name", id.name()).with("client", id.client())));
   }
 
   @Override
   public List<Schedule> due(Instant now, Instant plannedAfter) {
     return select(
-        "due", SqlScheduleStore::schedule, Columns.nanos(now), Columns.nanos(plannedAfter));
+        sql.get("due").with("now", now).with("planned_after", plannedAfter),
+        SqlScheduleStore::schedule);
   }
 
   @Override
   public Outlook outlook() {
     return select(
-            "outlook",
+            sql.get("outlook"),
             (row, _) -> new Outlook(QueueWatch.time(row, "next_run_at"), row.getInt("skipping")))
         .getFirst();
   }
@@ -130,19 +151,29 @@ final class SqlScheduleStore implements ScheduleStore {
   public boolean advance(Schedule schedule, Tick tick) {
     String name = schedule.id().name();
     String client = schedule.id().client();
-    long now = Columns.nanos(tick.now());
-    long next = Columns.nanos(tick.next());
-    long due = Columns.nanos(schedule.nextRunAt());
-    long planned = Columns.nanos(schedule.plannedAt());
     JobEvent.Submitted job = tick.job();
     Schedule.Skips skips = tick.skips();
     SqlJobStore.Condition isOurTick =
         batch -> {
-          if (batch.execute(sql.get("advance"), next, now, name, client, due, planned) == 0) {
+          if (batch.execute(
+                  sql.get("advance")
+                      .with("next_run_at", tick.next())
+                      .with("now", tick.now())
+                      .with("name", name)
+                      .with("client", client)
+                      .with("old_next_run_at", schedule.nextRunAt())
+                      .with("old_planned_at", schedule.plannedAt()))
+              == 0) {
             return false;
           }
           if (skips != null) {
-            batch.execute(sql.get("record_skip"), skips.count(), now, skips.reason(), name, client);
+            batch.execute(
+                sql.get("record_skip")
+                    .with("count", skips.count())
+                    .with("now", tick.now())
+                    .with("reason", skips.reason())
+                    .with("name", name)
+                    .with("client", client));
           }
           return job == null || recordJob(batch, schedule, job.job());
         };
@@ -163,17 +194,22 @@ final class SqlScheduleStore implements ScheduleStore {
 
   private boolean recordJob(WriteBatch batch, Schedule schedule, JobId job) throws SQLException {
     Schedule.Id id = schedule.id();
-    byte[] next = Columns.id(job);
-    byte[] last = Columns.id(requireNonNullElse(schedule.lastJob(), job));
-    return batch.execute(sql.get("record_job"), next, id.name(), id.client(), last, next) > 0;
+    JobId last = requireNonNullElse(schedule.lastJob(), job);
+    return batch.execute(
+            sql.get("record_job")
+                .with("job", job)
+                .with("name", id.name())
+                .with("client", id.client())
+                .with("last_job", last))
+        > 0;
   }
 
   private void write(Write write) {
     StoreFailures.await(database.writer().submit(write), WRITE_LIMIT);
   }
 
-  private <T> List<T> select(String statement, RowMapper<T> mapper, Object... values) {
-    return StoreFailures.read(database.query(sql.get(statement), mapper, values)::list);
+  private <T> List<T> select(Sql query, RowMapper<T> mapper) {
+    return StoreFailures.read(database.query(query, mapper)::list);
   }
 
   private static Schedule schedule(ResultSet row, int number) throws SQLException {

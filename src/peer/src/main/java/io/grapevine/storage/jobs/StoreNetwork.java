@@ -7,6 +7,8 @@ import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.Sql;
+import io.grapevine.storage.sql.Statements;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.sql.SQLException;
@@ -33,9 +35,11 @@ public final class StoreNetwork {
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
 
   private final Database database;
+  private final Statements sql;
 
   public StoreNetwork(Database database) {
     this.database = database;
+    this.sql = database.statements(StoreNetwork.class, "owners.sql");
   }
 
   /** A random UUID that identifies this store. */
@@ -49,13 +53,10 @@ public final class StoreNetwork {
    */
   public Map<PeerId, List<Multiaddr>> meet(PeerId self, List<Multiaddr> addresses) {
     String own = addresses.stream().map(Multiaddr::toString).collect(Collectors.joining(" "));
-    write("UPDATE owners SET addresses = ? WHERE peer = ?", own, self.toString());
-    String sql =
-        "SELECT peer, addresses FROM owners WHERE peer <> ? AND addresses <> '' AND lease_until > "
-            + database.dialect().nowMillis();
+    write(sql.get("record_addresses").with("addresses", own).with("peer", self));
     RowMapper<Map.Entry<PeerId, List<Multiaddr>>> mapper =
         (row, _) -> Map.entry(Columns.peer(row, "peer"), parse(row.getString("addresses")));
-    return select(sql, mapper, self.toString())
+    return select(sql.get("addresses_of_others").with("self", self), mapper)
         .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
   }
 
@@ -67,9 +68,11 @@ public final class StoreNetwork {
   /** Notes the schedules that the code of a peer declares, for as long as that peer lives. */
   public void declare(PeerId self, Collection<Declaration> schedules) {
     write(
-        "UPDATE owners SET schedules = ? WHERE peer = ?",
-        schedules.stream().map(Declaration::toWord).collect(Collectors.joining(" ")),
-        self.toString());
+        sql.get("record_schedules")
+            .with(
+                "schedules",
+                schedules.stream().map(Declaration::toWord).collect(Collectors.joining(" ")))
+            .with("peer", self));
   }
 
   /** The schedules that the living peers declare. */
@@ -95,10 +98,11 @@ public final class StoreNetwork {
   }
 
   private Stream<String> ofLiving(String column) {
-    String sql =
-        "SELECT %s FROM owners WHERE %<s <> '' AND lease_until > %s"
-            .formatted(column, database.dialect().nowMillis());
-    return select(sql, (row, _) -> row.getString(1).split(" ", -1)).flatMap(Stream::of);
+    String query =
+        "SELECT %s FROM ${schema}.owners WHERE %<s <> '' AND lease_until > ${nowMillis}"
+            .formatted(column);
+    return select(database.sql(query), (row, _) -> row.getString(1).split(" ", -1))
+        .flatMap(Stream::of);
   }
 
   /** Returns the schema of the first application that used this store, which may be this one. */
@@ -122,34 +126,38 @@ public final class StoreNetwork {
    * Changes a fact if it still has the expected value, and returns whether it has the new one now.
    */
   public boolean replace(String name, String expected, String value) {
-    String sql = "UPDATE store_facts SET value = ? WHERE name = ? AND value IN (?, ?)";
     return StoreFailures.join(
-            database.writer().call(batch -> batch.execute(sql, value, name, expected, value)))
+            database
+                .writer()
+                .call(
+                    batch ->
+                        batch.execute(
+                            sql.get("replace_fact")
+                                .with("value", value)
+                                .with("name", name)
+                                .with("expected", expected))))
         > 0;
   }
 
   /** Stores a fact unless another peer was first, and returns the one that holds. */
   public String putIfAbsent(String name, String value) {
     if (get(name).isEmpty()) {
-      write(
-          "INSERT INTO store_facts (name, value) VALUES (?, ?) ON CONFLICT DO NOTHING",
-          name,
-          value);
+      write(sql.get("insert_fact").with("name", name).with("value", value));
     }
     return get(name).orElseThrow();
   }
 
   /** Reads a fact that all peers on this store share. */
   public Optional<String> get(String name) {
-    String sql = "SELECT value FROM store_facts WHERE name = ?";
-    return select(sql, (row, _) -> row.getString("value"), name).findFirst();
+    return select(sql.get("find_fact").with("name", name), (row, _) -> row.getString("value"))
+        .findFirst();
   }
 
-  private <T> Stream<T> select(String sql, RowMapper<T> mapper, Object... values) {
-    return StoreFailures.read(database.query(sql, mapper, values)::list).stream();
+  private <T> Stream<T> select(Sql statement, RowMapper<T> mapper) {
+    return StoreFailures.read(database.query(statement, mapper)::list).stream();
   }
 
-  private void write(String sql, Object... values) {
-    StoreFailures.await(database.writer().submit(batch -> batch.add(sql, values)), WRITE_LIMIT);
+  private void write(Sql statement) {
+    StoreFailures.await(database.writer().submit(batch -> batch.add(statement)), WRITE_LIMIT);
   }
 }

@@ -1,6 +1,6 @@
 package io.grapevine.storage.jobs;
 
-import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.Sql;
 
 /** What the tests of applications may do to a store, and nothing else may. */
 public final class TestSupport {
@@ -8,11 +8,13 @@ public final class TestSupport {
 
   /** Ends every delay and backoff that is in the store now. */
   public static void makeScheduledJobsDue(SqlBackend backend) {
-    long now = Columns.nanos(backend.clock.instant());
-    String sql =
-        "UPDATE jobs SET wake_at = ?, due_at = ? WHERE waits_for IN ('PREDECESSOR', 'TIME') AND"
-            + " wake_at > ?";
-    StoreFailures.join(backend.database().writer().submit(batch -> batch.add(sql, now, now, now)));
+    String text =
+        """
+        UPDATE ${schema}.jobs SET wake_at = :now, due_at = :now
+        WHERE waits_for IN ('PREDECESSOR', 'TIME') AND wake_at > :now
+        """;
+    Sql update = backend.database().sql(text).with("now", backend.clock.instant());
+    StoreFailures.join(backend.database().writer().submit(batch -> batch.add(update)));
     backend.wake();
   }
 }

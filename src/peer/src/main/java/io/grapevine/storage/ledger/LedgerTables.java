@@ -18,7 +18,9 @@ import io.grapevine.ledger.WorkTotals;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.ledger.SqlOutcomeLedger.EnvelopeReader;
 import io.grapevine.storage.sql.Columns;
-import io.grapevine.storage.sql.Dialect;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.Sql;
+import io.grapevine.storage.sql.Statements;
 import io.grapevine.storage.sql.WhereClause;
 import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;
@@ -43,7 +45,6 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.jdbc.core.simple.JdbcClient;
 
 /**
  * The tables of the ledger. Outcomes are stored only in their envelopes. Two tables index the
@@ -65,16 +66,14 @@ final class LedgerTables {
   /** The most envelopes that one search for jobs decodes. */
   static final int MAX_COMPARED = 8;
 
-  private final String insertJobs;
-  private final JdbcClient reads;
+  private final Database database;
+  private final Statements sql;
   private final EnvelopeReader reader;
 
-  LedgerTables(Dialect dialect, JdbcClient reads, EnvelopeReader reader) {
-    this.insertJobs =
-        "INSERT INTO ledger_jobs (scope, job, envelope) SELECT * FROM "
-            + dialect.rows("scope bigint, job bytea, envelope bigint")
-            + " WHERE TRUE ON CONFLICT (scope, job) DO UPDATE SET envelope = excluded.envelope";
-    this.reads = reads;
+  LedgerTables(Database database, EnvelopeReader reader) {
+
+    this.database = database;
+    this.sql = database.statements(LedgerTables.class, "ledger.sql");
     this.reader = reader;
   }
 
@@ -96,28 +95,30 @@ final class LedgerTables {
     }
     return batch -> {
       batch.add(
-          "INSERT INTO ledger_envelopes (envelope, received_at, requester, youngest, marks,"
-              + " content) VALUES (?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
-          number,
-          Columns.nanos(entries.getFirst().receivedAt()),
-          envelope.requester().toString(),
-          Columns.id(Collections.max(jobs)),
-          marks,
-          envelope.signed().array());
+          sql.get("insert_envelope")
+              .with("envelope", number)
+              .with("received_at", entries.getFirst().receivedAt())
+              .with("requester", envelope.requester())
+              .with("youngest", Collections.max(jobs))
+              .with("marks", marks)
+              .with("content", envelope.signed().array()));
       for (Facet facet : facets) {
         batch.add(
-            "INSERT INTO ledger_facets (envelope, worker, type, status)"
-                + " VALUES (?, ?, ?, ?) ON CONFLICT DO NOTHING",
-            number,
-            Objects.toString(facet.worker(), ""),
-            facet.type().name(),
-            facet.status().name());
+            sql.get("insert_facet")
+                .with("envelope", number)
+                .with("worker", Objects.toString(facet.worker(), ""))
+                .with("type", facet.type())
+                .with("status", facet.status()));
       }
       for (LedgerEntry entry : entries) {
         if (!entry.conflicting()) {
           // Overwrite any existing row, which can only point to an envelope that has become
           // unreadable.
-          batch.add(insertJobs, scope, Columns.id(entry.outcome().job()), number);
+          batch.add(
+              sql.get("insert_job")
+                  .with("scope", scope)
+                  .with("job", entry.outcome().job())
+                  .with("envelope", number));
         }
       }
     };
@@ -131,26 +132,18 @@ final class LedgerTables {
   Write update(WorkRole role, WorkTotal total) {
     return batch ->
         batch.add(
-            "INSERT INTO ledger_totals (role, peer, jobs, run_time, payload_bytes,"
-                + " result_bytes) VALUES (?, ?, ?, ?, ?, ?) ON CONFLICT (role, peer)"
-                + " DO UPDATE SET jobs = excluded.jobs, run_time = excluded.run_time,"
-                + " payload_bytes = excluded.payload_bytes, result_bytes = excluded.result_bytes",
-            role.name(),
-            total.peer().toString(),
-            total.jobs(),
-            total.runTime().toNanos(),
-            total.payloadBytes(),
-            total.resultBytes());
+            sql.get("put_total")
+                .with("role", role)
+                .with("peer", total.peer())
+                .with("jobs", total.jobs())
+                .with("run_time", total.runTime().toNanos())
+                .with("payload_bytes", total.payloadBytes())
+                .with("result_bytes", total.resultBytes()));
   }
 
   /** Stores a requester's horizon, which is its newest job whose entry has been deleted. */
   Write updateHorizon(PeerId requester, JobId job) {
-    return batch ->
-        batch.add(
-            "INSERT INTO ledger_horizons (requester, job) VALUES (?, ?) ON CONFLICT"
-                + " (requester) DO UPDATE SET job = excluded.job",
-            requester.toString(),
-            Columns.id(job));
+    return batch -> batch.add(sql.get("put_horizon").with("requester", requester).with("job", job));
   }
 
   /**
@@ -162,13 +155,13 @@ final class LedgerTables {
     return batch -> {
       for (Map.Entry<PeerId, JobId> job : youngest.entrySet()) {
         batch.add(
-            "DELETE FROM ledger_jobs WHERE scope = ? AND job <= ? AND envelope < ?",
-            scope(job.getKey()),
-            Columns.id(job.getValue()),
-            envelope);
+            sql.get("delete_jobs")
+                .with("scope", scope(job.getKey()))
+                .with("job", job.getValue())
+                .with("before", envelope));
       }
-      batch.add("DELETE FROM ledger_facets WHERE envelope < ?", envelope);
-      batch.add("DELETE FROM ledger_envelopes WHERE envelope < ?", envelope);
+      batch.add(sql.get("delete_facets").with("before", envelope));
+      batch.add(sql.get("delete_envelopes").with("before", envelope));
     };
   }
 
@@ -176,50 +169,40 @@ final class LedgerTables {
   Map<PeerId, JobId> youngestBefore(long envelope) {
     Map<String, PeerId> parsed = new HashMap<>();
     Map<PeerId, JobId> youngest = new HashMap<>();
-    reads
-        .sql(
-            "SELECT requester, youngest FROM ledger_envelopes WHERE envelope < ?"
-                + " ORDER BY youngest")
-        .params(envelope)
-        .query(
-            row -> {
-              youngest.put(
-                  parsed.computeIfAbsent(row.getString("requester"), Columns::peer),
-                  Columns.job(row, "youngest"));
-            });
+    database.forEachRow(
+        sql.get("youngest_before").with("before", envelope),
+        row -> {
+          youngest.put(
+              parsed.computeIfAbsent(row.getString("requester"), Columns::peer),
+              Columns.job(row, "youngest"));
+        });
     return youngest;
   }
 
   WorkTotals totals() {
     WorkTotals totals = new WorkTotals();
-    reads
-        .sql("SELECT role, peer, jobs, run_time, payload_bytes, result_bytes FROM ledger_totals")
-        .query(
-            row -> {
-              WorkTotal total =
-                  new WorkTotal(
-                      Columns.peer(row, "peer"),
-                      row.getLong("jobs"),
-                      Duration.ofNanos(row.getLong("run_time")),
-                      row.getLong("payload_bytes"),
-                      row.getLong("result_bytes"));
-              totals.restore(WorkRole.valueOf(row.getString("role")), total);
-            });
-    reads
-        .sql("SELECT requester, job FROM ledger_horizons")
-        .query(
-            row -> {
-              totals.dropped(Columns.peer(row, "requester"), Columns.job(row, "job"));
-            });
+    database.forEachRow(
+        sql.get("totals"),
+        row -> {
+          WorkTotal total =
+              new WorkTotal(
+                  Columns.peer(row, "peer"),
+                  row.getLong("jobs"),
+                  Duration.ofNanos(row.getLong("run_time")),
+                  row.getLong("payload_bytes"),
+                  row.getLong("result_bytes"));
+          totals.restore(WorkRole.valueOf(row.getString("role")), total);
+        });
+    database.forEachRow(
+        sql.get("horizons"),
+        row -> {
+          totals.dropped(Columns.peer(row, "requester"), Columns.job(row, "job"));
+        });
     return totals;
   }
 
   /** The sequence of the first entry, and the one after the last. Each change moves one of them. */
   record Extent(long first, long next) {
-    private static final String QUERY =
-        "SELECT coalesce((SELECT min(envelope) FROM ledger_envelopes), 1) AS first_sequence,"
-            + " coalesce((SELECT envelope + length(marks) FROM ledger_envelopes"
-            + " ORDER BY envelope DESC LIMIT 1), 1) AS next_sequence";
 
     private static Extent of(ResultSet row, int number) throws SQLException {
       return new Extent(row.getLong("first_sequence"), row.getLong("next_sequence"));
@@ -227,19 +210,22 @@ final class LedgerTables {
   }
 
   Extent extent() {
-    return reads.sql(Extent.QUERY).query(Extent::of).single();
+    return database.query(sql.get("extent"), Extent::of).single();
   }
 
   Extent extent(WriteBatch batch) throws SQLException {
-    return batch.query(Extent.QUERY, Extent::of).getFirst();
+    return batch.query(sql.get("extent"), Extent::of).getFirst();
   }
 
   /** The numbers of the latest envelopes in a range, at most so many, the oldest first. */
   List<Long> latestIn(Extent range, int limit) {
     WhereClause where =
-        new WhereClause().and("envelope >= ? AND envelope < ?", range.first(), range.next());
+        new WhereClause()
+            .and(
+                "envelope >= :first AND envelope < :next",
+                Map.of("first", range.first(), "next", range.next()));
     return numbers(
-            "SELECT envelope FROM ledger_envelopes"
+            "SELECT envelope FROM ${schema}.ledger_envelopes"
                 + where
                 + "ORDER BY envelope DESC LIMIT "
                 + limit,
@@ -248,41 +234,27 @@ final class LedgerTables {
   }
 
   Optional<Long> envelopeOf(long sequence) {
-    return first(
-        "SELECT envelope FROM ledger_envelopes WHERE envelope <= ? ORDER BY 1 DESC", sequence);
+    return first(sql.get("envelope_of").with("sequence", sequence));
   }
 
   Optional<Long> firstSince(Instant time) {
-    return first(
-        "SELECT envelope FROM ledger_envelopes WHERE received_at >= ?"
-            + " ORDER BY received_at, envelope",
-        Columns.nanos(time));
+    return first(sql.get("first_since").with("since", time));
   }
 
-  private Optional<Long> first(String query, Object... values) {
-    return reads
-        .sql(query + " LIMIT 1")
-        .params(values)
-        .query((row, _) -> row.getLong(1))
-        .optional();
+  private Optional<Long> first(Sql query) {
+    return database.query(query, (row, _) -> row.getLong(1)).optional();
   }
 
   SortedMap<Long, Bytes> envelopes(long from, int maxCount, int maxBytes) {
     SortedMap<Long, Bytes> found = new TreeMap<>();
-    reads
-        .sql(
-            """
-            WITH sizes AS (SELECT envelope, length(content) AS size FROM ledger_envelopes
-                           WHERE envelope >= ? ORDER BY envelope LIMIT ?),
-                 sums AS (SELECT envelope, sum(size) OVER (ORDER BY envelope) AS bytes FROM sizes)
-            SELECT envelope, content FROM ledger_envelopes
-            WHERE envelope IN (SELECT envelope FROM sums WHERE bytes <= ?)
-            """)
-        .params(from, maxCount, maxBytes)
-        .query(
-            row -> {
-              found.put(row.getLong("envelope"), Bytes.wrap(row.getBytes("content")));
-            });
+    database.forEachRow(
+        sql.get("envelopes_from")
+            .with("from", from)
+            .with("max_count", maxCount)
+            .with("max_bytes", maxBytes),
+        row -> {
+          found.put(row.getLong("envelope"), Bytes.wrap(row.getBytes("content")));
+        });
     return found;
   }
 
@@ -302,10 +274,8 @@ final class LedgerTables {
     long scope = scope(requester);
     // Ids grow with time, so most jobs of a new envelope need no look-up.
     Set<JobId> wanted =
-        reads
-            .sql("SELECT job FROM ledger_jobs WHERE scope = ? ORDER BY job DESC LIMIT 1")
-            .param(scope)
-            .query((row, _) -> Columns.job(row, "job"))
+        database
+            .query(sql.get("last_job").with("scope", scope), (row, _) -> Columns.job(row, "job"))
             .optional()
             .map(last -> jobs.stream().filter(job -> job.compareTo(last) <= 0).collect(toSet()))
             .orElse(Set.of());
@@ -313,21 +283,15 @@ final class LedgerTables {
       return new Found(List.of(), Set.of());
     }
     WhereClause where =
-        new WhereClause()
-            .and("scope = ?", scope)
-            .and(
-                "job IN (?" + ", ?".repeat(wanted.size() - 1) + ")",
-                wanted.stream().map(Columns::id).toArray());
+        new WhereClause().and("scope = :scope", "scope", scope).andIn("job", wanted);
     SortedMap<Long, Set<JobId>> byEnvelope = new TreeMap<>();
-    reads
-        .sql("SELECT envelope, job FROM ledger_jobs" + where)
-        .params(where.values())
-        .query(
-            row -> {
-              byEnvelope
-                  .computeIfAbsent(row.getLong("envelope"), _ -> new HashSet<>())
-                  .add(Columns.job(row, "job"));
-            });
+    database.forEachRow(
+        where.bind(database.sql("SELECT envelope, job FROM ${schema}.ledger_jobs" + where)),
+        row -> {
+          byEnvelope
+              .computeIfAbsent(row.getLong("envelope"), _ -> new HashSet<>())
+              .add(Columns.job(row, "job"));
+        });
     List<LedgerEntry> found = new ArrayList<>();
     for (int read = 0; read < MAX_COMPARED && !byEnvelope.isEmpty(); read++) {
       for (LedgerEntry entry : entries(byEnvelope.pollLastEntry().getKey())) {
@@ -346,17 +310,18 @@ final class LedgerTables {
   List<LedgerEntry> page(OutcomeQuery query) {
     WhereClause where =
         new WhereClause()
-            .and("f.envelope < ?", query.before())
+            .and("f.envelope < :before", "before", query.before())
             .and("v.envelope = f.envelope")
-            .andIfPresent("status = ?", query.status(), Enum::name)
-            .andIfPresent("requester = ?", query.requester(), PeerId::toString)
-            .andIfPresent("worker = ?", query.worker(), PeerId::toString)
-            .andIfPresent("type = ?", query.type(), type -> type.name())
-            .andIfPresent("received_at >= ?", query.since(), Columns::nanos);
+            .andIfPresent("status = :status", "status", query.status())
+            .andIfPresent("requester = :requester", "requester", query.requester())
+            .andIfPresent("worker = :worker", "worker", query.worker())
+            .andIfPresent("type = :type", "type", query.type())
+            .andIfPresent("received_at >= :received_at", "received_at", query.since());
     // CROSS JOIN makes SQLite start with the facets. Fetch limit + 2 envelopes: the matches of the
     // first may all be on the previous page, and every other envelope has at least one.
     String envelopes =
-        "SELECT DISTINCT f.envelope FROM ledger_facets f CROSS JOIN ledger_envelopes v"
+        "SELECT DISTINCT f.envelope FROM ${schema}.ledger_facets f CROSS JOIN"
+            + " ${schema}.ledger_envelopes v"
             + where
             + "ORDER BY f.envelope DESC LIMIT "
             + (query.limit() + 2);
@@ -381,34 +346,27 @@ final class LedgerTables {
   }
 
   private List<Long> numbers(String query, WhereClause where) {
-    return reads.sql(query).params(where.values()).query((row, _) -> row.getLong(1)).list();
+    return database.query(where.bind(database.sql(query)), (row, _) -> row.getLong(1)).list();
   }
 
   /** The entries of an envelope in their order; none if it is damaged or gone. */
   List<LedgerEntry> entries(long envelope) {
     List<LedgerEntry> entries = new ArrayList<>();
-    reads
-        .sql("SELECT received_at, marks, content FROM ledger_envelopes" + " WHERE envelope = ?")
-        .params(envelope)
-        .query(
-            row -> {
-              Instant at = Columns.instant(row, "received_at");
-              byte[] marks = row.getBytes("marks");
-              List<Outcome> outcomes = outcomes(envelope, row.getBytes("content"));
-              for (int place = 0; place < Math.min(marks.length, outcomes.size()); place++) {
-                if (marks[place] != 0) {
-                  boolean isConflicting = marks[place] == CONFLICTING;
-                  entries.add(
-                      new LedgerEntry(
-                          envelope + place,
-                          at,
-                          outcomes.get(place),
-                          envelope,
-                          place,
-                          isConflicting));
-                }
-              }
-            });
+    database.forEachRow(
+        sql.get("find_envelope").with("envelope", envelope),
+        row -> {
+          Instant at = Columns.instant(row, "received_at");
+          byte[] marks = row.getBytes("marks");
+          List<Outcome> outcomes = outcomes(envelope, row.getBytes("content"));
+          for (int place = 0; place < Math.min(marks.length, outcomes.size()); place++) {
+            if (marks[place] != 0) {
+              boolean isConflicting = marks[place] == CONFLICTING;
+              entries.add(
+                  new LedgerEntry(
+                      envelope + place, at, outcomes.get(place), envelope, place, isConflicting));
+            }
+          }
+        });
     return entries;
   }
 

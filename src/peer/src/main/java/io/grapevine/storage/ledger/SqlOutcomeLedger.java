@@ -17,7 +17,6 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
 import io.grapevine.storage.ledger.LedgerTables.Extent;
 import io.grapevine.storage.sql.Database;
-import io.grapevine.storage.sql.Dialect;
 import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.storage.sql.StoreException;
 import io.grapevine.storage.sql.StoreLock;
@@ -88,7 +87,6 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
   private final LedgerTables tables;
   private final long maxEntries;
   private final Predicate<Outcome> isKept;
-  private final Dialect dialect;
   private final BlockingQueue<Received> queue = new LinkedBlockingQueue<>();
   private final Semaphore queueBytes = new Semaphore(MAX_QUEUE_BYTES);
   private final Set<Digest> seen =
@@ -115,9 +113,8 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
       Database database, long maxEntries, Predicate<Outcome> isKept, EnvelopeReader reader) {
     this.isKept = isKept;
     this.writer = database.writer();
-    this.tables = new LedgerTables(database.dialect(), database.reads(), reader);
+    this.tables = new LedgerTables(database, reader);
     this.maxEntries = maxEntries;
-    this.dialect = database.dialect();
     this.extent = tables.extent();
     this.totals = tables.totals();
     this.thread = Thread.ofPlatform().name("ledger-writer").daemon().unstarted(this::run);
@@ -226,7 +223,7 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
     GroupWriter.Call<Boolean> ifUnchanged =
         batch -> {
           boolean isUnchanged =
-              StoreLock.LEDGER.tryAcquire(batch, dialect) && tables.extent(batch).equals(extent);
+              StoreLock.LEDGER.tryAcquire(batch) && tables.extent(batch).equals(extent);
           if (isUnchanged) {
             Write.all(writes).addTo(batch);
           }

@@ -6,8 +6,6 @@ import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Bytes;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.Arrays;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,17 +20,24 @@ public final class ContentColumns {
 
   private ContentColumns() {}
 
-  /** The values of the columns, which are all null without a content. */
-  public static List<@Nullable Object> of(@Nullable Content content) {
+  /**
+   * Binds the parameters that are named like the columns of {@link #read}. All are null without a
+   * content.
+   */
+  public static Sql bind(Sql statement, String prefix, @Nullable Content content) {
     if (content == null) {
-      return Arrays.asList(null, null, null, null);
+      return statement
+          .with(prefix + "_type", null)
+          .with(prefix + "_digest", null)
+          .with(prefix, null)
+          .with(prefix + "_whole_size", null);
     }
     Blob stored = content.hasBlobs() ? Blob.of(PackedContent.pack(content)) : content.body();
-    return Arrays.asList(
-        content.mediaType(),
-        stored.digest().toBytes(),
-        stored.bytes().array(),
-        content.hasBlobs() ? content.size() : null);
+    return statement
+        .with(prefix + "_type", content.mediaType())
+        .with(prefix + "_digest", stored.digest())
+        .with(prefix, stored.bytes().array())
+        .with(prefix + "_whole_size", content.hasBlobs() ? content.size() : null);
   }
 
   /**

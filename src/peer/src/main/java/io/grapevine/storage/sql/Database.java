@@ -24,6 +24,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.UncategorizedSQLException;
+import org.springframework.jdbc.core.RowCallbackHandler;
 import org.springframework.jdbc.core.RowMapper;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
@@ -49,6 +50,7 @@ public final class Database implements AutoCloseable {
 
   private static final Duration SCAN_LIMIT = Duration.ofMinutes(2);
 
+  private final SqlParser parser;
   private final Dialect dialect;
   private final String name;
   private final boolean isDurable;
@@ -70,21 +72,22 @@ public final class Database implements AutoCloseable {
   private AutoCloseable folderLease = () -> {};
 
   private Database(
-      Dialect dialect,
+      SqlParser parser,
       String name,
       ConnectionFactory writing,
       DataSource reading,
       DatabaseConfig config,
       boolean isPooled,
       AutoCloseable resource) {
-    this.dialect = dialect;
+    this.parser = parser;
+    this.dialect = parser.dialect();
     this.name = name;
     this.isDurable = config.isDurable();
     this.tables = reading;
     this.resource = resource;
     this.writer =
         new GroupWriter(
-            dialect,
+            parser,
             name,
             writing,
             config,
@@ -165,10 +168,11 @@ public final class Database implements AutoCloseable {
             name);
         source.setPrepareThreshold(0);
       }
-      SchemaDataSource tables = new SchemaDataSource(source, schema);
-      Postgres.migrate(tables, name, Migrations.CORE, Database.class.getClassLoader());
+      SqlParser parser = new SqlParser(Dialect.POSTGRESQL, schema);
+      DataSource tables = Postgres.keepingLoginTimeout(source);
+      Postgres.migrate(tables, parser, name, Migrations.CORE, Database.class.getClassLoader());
       ConnectionFactory writing = wrapper.apply(tables::getConnection);
-      return new Database(Dialect.POSTGRESQL, name, writing, tables, config, isPooled, () -> {});
+      return new Database(parser, name, writing, tables, config, isPooled, () -> {});
     }
     throw new StoreException(
         "grapevine.storage.url begins with jdbc:sqlite: or jdbc:postgresql:, or is 'memory'");
@@ -193,11 +197,11 @@ public final class Database implements AutoCloseable {
             config.maxQueue(),
             config.maxQueueBytes(),
             config.folder());
-    SchemaDataSource tables = new SchemaDataSource(Postgres.borrowing(pool), Postgres.schema(own));
-    boolean isPooled = Postgres.examine(tables, name, tables.schema());
-    Postgres.migrate(tables, name, Migrations.CORE, Database.class.getClassLoader());
-    return new Database(
-        Dialect.POSTGRESQL, name, tables::getConnection, tables, own, isPooled, () -> {});
+    SqlParser parser = new SqlParser(Dialect.POSTGRESQL, Postgres.schema(own));
+    DataSource tables = Postgres.keepingLoginTimeout(Postgres.borrowing(pool));
+    boolean isPooled = Postgres.examine(tables, name, parser.schema());
+    Postgres.migrate(tables, parser, name, Migrations.CORE, Database.class.getClassLoader());
+    return new Database(parser, name, tables::getConnection, tables, own, isPooled, () -> {});
   }
 
   /**
@@ -206,7 +210,7 @@ public final class Database implements AutoCloseable {
    */
   public static String schemaScript(String schema, List<String> modules) {
     String checked = Postgres.schema(DatabaseConfig.of(Postgres.URL).inSchema(schema));
-    return new Migrations(Dialect.POSTGRESQL, "", checked)
+    return new Migrations(new SqlParser(Dialect.POSTGRESQL, checked), "")
         .script(modules, Database.class.getClassLoader());
   }
 
@@ -241,16 +245,11 @@ public final class Database implements AutoCloseable {
     try {
       SqliteFile.prepare(file);
       DataSource source = SqliteFile.writing(file, config.isDurable());
-      createCore(source, file.toString());
+      SqlParser parser = new SqlParser(Dialect.SQLITE, "main");
+      createCore(source, parser, file.toString());
       ConnectionFactory writing = wrapper.apply(() -> SqliteFile.connect(source));
       return new Database(
-          Dialect.SQLITE,
-          file.toString(),
-          writing,
-          SqliteFile.reading(file),
-          config,
-          false,
-          resource);
+          parser, file.toString(), writing, SqliteFile.reading(file), config, false, resource);
     } catch (SQLException broken) {
       release(resource);
       throw new StoreException(
@@ -269,10 +268,11 @@ public final class Database implements AutoCloseable {
     }
   }
 
-  private static void createCore(DataSource sqlite, String name) throws SQLException {
+  private static void createCore(DataSource sqlite, SqlParser parser, String name)
+      throws SQLException {
     try (Connection connection = sqlite.getConnection()) {
       connection.setAutoCommit(false);
-      new Migrations(Dialect.SQLITE, name, "")
+      new Migrations(parser, name)
           .apply(connection, Migrations.CORE, Database.class.getClassLoader());
       connection.commit();
     }
@@ -303,14 +303,13 @@ public final class Database implements AutoCloseable {
    */
   public void migrate(String module) {
     ClassLoader loader = Thread.currentThread().getContextClassLoader();
-    if (tables instanceof SchemaDataSource postgres) {
-      Postgres.migrate(postgres, name, module, loader);
+    if (dialect == Dialect.POSTGRESQL) {
+      Postgres.migrate(tables, parser, name, module, loader);
       return;
     }
     try {
       writer
-          .submit(
-              batch -> new Migrations(dialect, name, "").apply(batch.connection(), module, loader))
+          .submit(batch -> new Migrations(parser, name).apply(batch.connection(), module, loader))
           .join();
     } catch (CompletionException failed) {
       throw failed.getCause() instanceof StoreException own ? own : failed;
@@ -402,10 +401,10 @@ public final class Database implements AutoCloseable {
    * database. The caller commits it.
    */
   public void writeWith(Connection transaction, Write write) throws SQLException {
-    if (!(tables instanceof SchemaDataSource schema)) {
+    if (dialect == Dialect.SQLITE) {
       throw new IllegalStateException("only the store's own thread writes to SQLite");
     }
-    WriteBatch batch = new WriteBatch(schema.qualifying(transaction));
+    WriteBatch batch = new WriteBatch(transaction, parser);
     try {
       write.addTo(batch);
       batch.sendAlone();
@@ -414,15 +413,24 @@ public final class Database implements AutoCloseable {
     }
   }
 
-  /** The client for queries, which read only committed data. */
-  public JdbcClient reads() {
-    return reads;
+  /** Parses a short statement in the notation of {@link SqlParser}, or finds it parsed already. */
+  public Sql sql(String source) {
+    return parser.parse(source);
   }
 
-  /** A query of {@link #reads}, which runs when the caller asks for its rows. */
-  public <T> JdbcClient.MappedQuerySpec<T> query(
-      String sql, RowMapper<T> mapper, Object... values) {
-    return reads.sql(sql).params(values).query(mapper);
+  /** Reads a file of statements that lies beside a class. */
+  public Statements statements(Class<?> owner, String file) {
+    return new Statements(owner, file, parser);
+  }
+
+  /** Returns a query of committed data, which runs when the caller asks for its rows. */
+  public <T> JdbcClient.MappedQuerySpec<T> query(Sql sql, RowMapper<T> mapper) {
+    return reads.sql(sql.text()).params(sql.values()).query(mapper);
+  }
+
+  /** Runs a query of committed data, and passes each row to a reader. */
+  public void forEachRow(Sql sql, RowCallbackHandler reader) {
+    reads.sql(sql.text()).params(sql.values()).query(reader);
   }
 
   /** Hints to and from the other processes that use this database. */
@@ -434,9 +442,9 @@ public final class Database implements AutoCloseable {
    * Runs a query with subqueries for each row of a table, and without PostgreSQL's JIT. The planner
    * overestimates such a query, and would compile it for most of a second at each run.
    */
-  public <T> List<T> scan(String sql, RowMapper<T> mapper, Object... values) {
+  public <T> List<T> scan(Sql sql, RowMapper<T> mapper) {
     if (dialect == Dialect.SQLITE) {
-      return query(sql, mapper, values).list();
+      return query(sql, mapper).list();
     }
     try (Connection connection = pool.getConnection()) {
       // The pool rolls this transaction back, and undoes the settings.
@@ -444,7 +452,7 @@ public final class Database implements AutoCloseable {
       connection.setNetworkTimeout(Runnable::run, (int) SCAN_LIMIT.toMillis());
       JdbcClient transaction = JdbcClient.create(new SingleConnectionDataSource(connection, true));
       transaction.sql("SET LOCAL jit = off").update();
-      return transaction.sql(sql).params(values).query(mapper).list();
+      return transaction.sql(sql.text()).params(sql.values()).query(mapper).list();
     } catch (SQLException failed) {
       throw new UncategorizedSQLException("scan", null, failed);
     }

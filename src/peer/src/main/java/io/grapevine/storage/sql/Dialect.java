@@ -1,16 +1,11 @@
 package io.grapevine.storage.sql;
 
 import io.grapevine.coordination.StoreFault;
-import io.grapevine.job.JobId;
-import io.grapevine.job.data.Digest;
 import java.sql.SQLException;
-import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
-import java.util.function.Function;
-import java.util.regex.Pattern;
 import org.sqlite.SQLiteErrorCode;
 
 /** The differences between the two databases. */
@@ -112,7 +107,7 @@ public enum Dialect {
   }
 
   /** The values of the placeholders in migrations and statements. */
-  public Map<String, String> placeholders() {
+  Map<String, String> placeholders() {
     return this == SQLITE
         ? Map.of(
             "bytes",
@@ -124,13 +119,11 @@ public enum Dialect {
             // One process writes the file, and its ids are in order already.
             "sequence",
             "INTEGER NOT NULL DEFAULT 0",
-            "anyOf",
-            "IN (SELECT unhex(value) FROM json_each(?))",
-            "idTable",
-            "(SELECT unhex(value) AS job FROM json_each(?)) AS given",
             "skipLocked",
             "",
             "forUpdate",
+            "",
+            "forShare",
             "",
             "nowMillis",
             nowMillis(),
@@ -149,14 +142,12 @@ public enum Dialect {
                 + " autovacuum_vacuum_cost_limit = 2000)",
             "sequence",
             "BIGINT GENERATED ALWAYS AS IDENTITY",
-            "anyOf",
-            "= ANY (CAST(? AS BYTEA[]))",
-            "idTable",
-            "(SELECT unnest(CAST(? AS BYTEA[])) AS job) AS given",
             "skipLocked",
             "FOR UPDATE SKIP LOCKED",
             "forUpdate",
             "FOR UPDATE",
+            "forShare",
+            "FOR SHARE",
             "nowMillis",
             nowMillis(),
             "greatest",
@@ -171,13 +162,13 @@ public enum Dialect {
    *
    * @param columns names with the types of PostgreSQL, such as {@code id bytea, size bigint}
    */
-  public String rows(String columns) {
+  String rows(String columns) {
     String column = "(\\w+) (\\w+)";
     return this == SQLITE
-        ? "(SELECT " + columns.replaceAll(column, "? AS $1") + ") AS given"
+        ? "(SELECT " + columns.replaceAll(column, ":$1 AS $1") + ") AS given"
         : "unnest(%s) AS given (%s)"
             .formatted(
-                columns.replaceAll(column, "CAST(? AS $2[])"), columns.replaceAll(column, "$1"));
+                columns.replaceAll(column, "CAST(:$1 AS $2[])"), columns.replaceAll(column, "$1"));
   }
 
   /**
@@ -188,10 +179,7 @@ public enum Dialect {
     if (this == POSTGRESQL) {
       return "SELECT found.* FROM %s CROSS JOIN LATERAL (%s) found".formatted(rows(columns), query);
     }
-    List<String> names = List.of(columns.replaceAll("(\\w+) \\w+", "$1").split(", "));
-    return Pattern.compile("given\\.(\\w+)")
-        .matcher(query)
-        .replaceAll(it -> "?" + (names.indexOf(it.group(1)) + 1));
+    return query.replace("given.", ":");
   }
 
   /**
@@ -210,36 +198,33 @@ public enum Dialect {
     return this == SQLITE ? "IN (" + query + ")" : "= ANY (ARRAY(" + query + "))";
   }
 
-  /** The parameter of the placeholders {@code anyOf} and {@code idTable}. */
-  public String anyOf(Collection<JobId> ids) {
-    return list(ids, id -> HexFormat.of().formatHex(Columns.id(id)));
+  /** Compares a key with a list of job ids or digests, which is one parameter. */
+  String anyOf(String parameter) {
+    return this == SQLITE
+        ? "IN (SELECT unhex(value) FROM json_each(" + parameter + "))"
+        : "= ANY (CAST(" + parameter + " AS BYTEA[]))";
   }
 
-  /** Like {@link #anyOf}, for digests. */
-  public String anyDigestOf(Collection<Digest> digests) {
-    return list(digests, Digest::hex);
+  /** Such a list as a table named {@code given}, whose column is {@code job}. */
+  String idTable(String parameter) {
+    return this == SQLITE
+        ? "(SELECT unhex(value) AS job FROM json_each(" + parameter + ")) AS given"
+        : "(SELECT unnest(CAST(" + parameter + " AS BYTEA[])) AS job) AS given";
   }
 
-  private <T> String list(Collection<T> values, Function<T, String> hex) {
+  /** The value for the parameter of {@link #anyOf} or {@link #idTable}. */
+  String listOf(List<byte[]> keys) {
     StringJoiner list =
         this == SQLITE ? new StringJoiner(",", "[", "]") : new StringJoiner(",", "{", "}");
     String prefix = this == SQLITE ? "\"" : "\"\\\\x";
-    values.forEach(value -> list.add(prefix + hex.apply(value) + "\""));
+    keys.forEach(key -> list.add(prefix + HexFormat.of().formatHex(key) + "\""));
     return list.toString();
   }
 
   /** The database's clock in milliseconds since 1970, as an expression. */
-  public String nowMillis() {
+  private String nowMillis() {
     return this == SQLITE
         ? "CAST(unixepoch('subsec') * 1000 AS INTEGER)"
         : "CAST(extract(epoch FROM clock_timestamp()) * 1000 AS BIGINT)";
-  }
-
-  /**
-   * Returns a row-locking clause, or an empty string for SQLite, whose single writer needs no row
-   * locks.
-   */
-  public String rowLock(String clause) {
-    return this == SQLITE ? "" : clause;
   }
 }

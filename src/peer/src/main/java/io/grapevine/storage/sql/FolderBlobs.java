@@ -36,9 +36,11 @@ final class FolderBlobs implements BlobStore {
 
   /** A file that has been copied to the bucket is not needed here either. */
   private static final String UNUSED =
-      "SELECT value FROM json_each(?) WHERE NOT EXISTS (SELECT 1 FROM file_uses WHERE digest ="
-          + " unhex(value)) OR EXISTS (SELECT 1 FROM blobs WHERE digest = unhex(value) AND complete"
-          + " = 1 AND kept_until >= 0)";
+      """
+      SELECT value FROM json_each(:digests)
+      WHERE NOT EXISTS (SELECT 1 FROM ${schema}.file_uses WHERE digest = unhex(value))
+        OR EXISTS (SELECT 1 FROM ${schema}.blobs WHERE digest = unhex(value) AND complete = 1 AND kept_until >= 0)
+      """;
 
   private final Database database;
   private final FileFolder folder;
@@ -111,7 +113,7 @@ final class FolderBlobs implements BlobStore {
       if (!suspects.isEmpty()) {
         for (Digest digest :
             database
-                .query(UNUSED, FolderBlobs::digest, Dialect.SQLITE.anyDigestOf(suspects))
+                .query(database.sql(UNUSED).with("digests", suspects), FolderBlobs::digest)
                 .list()) {
           unused.put(digest, folder.root().resolve(digest.hex()).toFile().length());
         }
@@ -153,8 +155,8 @@ final class FolderBlobs implements BlobStore {
   private boolean deleteIfUnused(Digest digest) {
     Write deletion =
         batch -> {
-          String one = Dialect.SQLITE.anyDigestOf(List.of(digest));
-          if (!batch.query(UNUSED, FolderBlobs::digest, one).isEmpty() && !isBackupRunning()) {
+          Sql query = database.sql(UNUSED).with("digests", List.of(digest));
+          if (!batch.query(query, FolderBlobs::digest).isEmpty() && !isBackupRunning()) {
             folder.deleteUnlessPinned(digest);
           }
         };

@@ -78,6 +78,7 @@ public final class GroupWriter implements AutoCloseable {
   /** Part of the queue that new work may fill; the rest is for running work. */
   private static final double SHARE_OF_NEW_WORK = 0.5;
 
+  private final SqlParser parser;
   private final Dialect dialect;
   private final String database;
   private final ConnectionFactory connections;
@@ -128,13 +129,14 @@ public final class GroupWriter implements AutoCloseable {
    * @param database its name for an operator
    */
   GroupWriter(
-      Dialect dialect,
+      SqlParser parser,
       String database,
       ConnectionFactory connections,
       DatabaseConfig config,
       Maintenance maintenance) {
     this.maintenance = maintenance;
-    this.dialect = dialect;
+    this.parser = parser;
+    this.dialect = parser.dialect();
     this.database = database;
     this.log = new WriteFailureLog(database);
     this.connections = connections;
@@ -348,14 +350,14 @@ public final class GroupWriter implements AutoCloseable {
   private void commit(List<Waiting> group) throws SQLException {
     WriteBatch target = batch;
     if (target == null) {
-      target = new WriteBatch(connections.connect());
+      target = new WriteBatch(connections.connect(), parser);
       batch = target;
       target.connection().setAutoCommit(false);
     }
     if (dialect == Dialect.POSTGRESQL) {
       target.pipeline();
-      target.defer(
-          Postgres.BEGIN, () -> {}, System.nanoTime() - impatientUntil < 0 ? "250ms" : "5s");
+      String lockTimeout = System.nanoTime() - impatientUntil < 0 ? "250ms" : "5s";
+      target.defer(parser.parse(Postgres.BEGIN).with("lock_timeout", lockTimeout), () -> {});
     }
     for (Waiting waiting : group) {
       waiting.write().addTo(target);

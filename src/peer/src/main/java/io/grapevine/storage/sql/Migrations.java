@@ -48,6 +48,7 @@ final class Migrations {
   /** SQLite skips the rest of a script after this line. */
   private static final String ONLY_POSTGRESQL = "(?m)^-- only: postgresql$";
 
+  private final SqlParser parser;
   private final Dialect dialect;
   private final String store;
   private final String schema;
@@ -56,12 +57,12 @@ final class Migrations {
 
   /**
    * @param store its name for an operator
-   * @param schema of PostgreSQL, which needs no escaping
    */
-  Migrations(Dialect dialect, String store, String schema) {
-    this.dialect = dialect;
+  Migrations(SqlParser parser, String store) {
+    this.parser = parser;
+    this.dialect = parser.dialect();
     this.store = store;
-    this.schema = schema;
+    this.schema = parser.schema();
   }
 
   /**
@@ -72,19 +73,23 @@ final class Migrations {
    */
   void apply(Connection transaction, String module, ClassLoader loader) throws SQLException {
     NavigableMap<Integer, String> scripts = scripts(module, loader);
-    WriteBatch sql = new WriteBatch(transaction);
+    WriteBatch sql = new WriteBatch(transaction, parser);
     try (Statement ddl = transaction.createStatement()) {
       createHistory(sql, ddl);
       List<Applied> history =
           sql.query(
-              "SELECT version, oldest, checksum, applied_by FROM " + HISTORY + " WHERE module = ?",
+              parser
+                  .parse(
+                      "SELECT version, oldest, checksum, applied_by FROM ${schema}."
+                          + HISTORY
+                          + " WHERE module = :module")
+                  .with("module", module),
               (row, _) ->
                   new Applied(
                       row.getInt("version"),
                       row.getInt("oldest"),
                       row.getString("checksum"),
-                      row.getString("applied_by")),
-              module);
+                      row.getString("applied_by")));
       history.forEach(applied -> check(applied, scripts));
       history.forEach(applied -> scripts.remove(applied.version()));
       for (Map.Entry<Integer, String> script : scripts.entrySet()) {
@@ -100,9 +105,8 @@ final class Migrations {
     Matcher oldest = OLDEST.matcher(script);
     return "%s\nINSERT INTO %s VALUES ('%s', %s, %s, '%s', '%s');"
         .formatted(
-            Statements.resolve(
-                dialect == Dialect.POSTGRESQL ? script : script.split(ONLY_POSTGRESQL, 2)[0],
-                dialect.placeholders()),
+            parser.resolve(
+                dialect == Dialect.POSTGRESQL ? script : script.split(ONLY_POSTGRESQL, 2)[0]),
             HISTORY,
             module,
             version,
@@ -136,14 +140,22 @@ final class Migrations {
           "SELECT pg_advisory_xact_lock(%s, %s)".formatted(HISTORY.hashCode(), schema.hashCode()));
       // A change that waits for a table would hold up all running peers behind it.
       ddl.execute("SET LOCAL lock_timeout = '2s'; SET LOCAL search_path = \"" + schema + "\"");
-      if (!sql.exists("SELECT 1 FROM pg_namespace WHERE nspname = ?", schema)) {
+      if (!sql.exists(
+          parser
+              .parse("SELECT 1 FROM pg_namespace WHERE nspname = :schema")
+              .with("schema", schema))) {
         ddl.execute("CREATE SCHEMA \"" + schema + "\"");
       }
       tables =
           sql.query(
-              "SELECT tablename FROM pg_tables WHERE schemaname = ? ORDER BY 1", name, schema);
+              parser
+                  .parse("SELECT tablename FROM pg_tables WHERE schemaname = :schema ORDER BY 1")
+                  .with("schema", schema),
+              name);
     } else {
-      tables = sql.query("SELECT name FROM sqlite_master WHERE type = 'table' ORDER BY 1", name);
+      tables =
+          sql.query(
+              parser.parse("SELECT name FROM sqlite_master WHERE type = 'table' ORDER BY 1"), name);
     }
     if (tables.isEmpty()) {
       ddl.executeUpdate(CREATE_HISTORY);

@@ -120,7 +120,13 @@ public final class Notifications implements AutoCloseable {
       String text = sender + " " + String.join(" ", hints);
       var _ =
           writer.submit(
-              batch -> batch.defer("SELECT pg_notify(?, ?)", () -> {}, CHANNEL, text),
+              batch ->
+                  batch.defer(
+                      batch
+                          .sql("SELECT pg_notify(:channel, :text)")
+                          .with("channel", CHANNEL)
+                          .with("text", text),
+                      () -> {}),
               0,
               GroupWriter.LAZY);
     }

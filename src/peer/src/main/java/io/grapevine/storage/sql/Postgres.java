@@ -42,8 +42,8 @@ final class Postgres {
    * before a LIMIT applies.
    */
   static final String BEGIN =
-      "SELECT set_config('lock_timeout', ?, true), set_config('statement_timeout', '14s', true),"
-          + " set_config('idle_in_transaction_session_timeout', '5s', true),"
+      "SELECT set_config('lock_timeout', :lock_timeout, true), set_config('statement_timeout',"
+          + " '14s', true), set_config('idle_in_transaction_session_timeout', '5s', true),"
           + " set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off',"
           + " true), set_config('jit', 'off', true)";
 
@@ -119,6 +119,21 @@ final class Postgres {
     return source;
   }
 
+  /** Keeps the pool of readers from changing the login timeout of a source, or waiting for it. */
+  static DataSource keepingLoginTimeout(DataSource server) {
+    return new DelegatingDataSource(server) {
+      // The pool would replace the timeout of the URL by its own, for the writer too.
+      @Override
+      public void setLoginTimeout(int seconds) {}
+
+      // When the pool closes, it waits so many seconds for its own threads.
+      @Override
+      public int getLoginTimeout() {
+        return 1;
+      }
+    };
+  }
+
   /**
    * Gives the connections of an application's pool the settings on which the store relies. The pool
    * resets them.
@@ -148,11 +163,12 @@ final class Postgres {
    *
    * @throws StoreException if that fails; says what to do
    */
-  static void migrate(SchemaDataSource source, String name, String module, ClassLoader loader) {
+  static void migrate(
+      DataSource source, SqlParser parser, String name, String module, ClassLoader loader) {
     try (Connection connection = source.getConnection()) {
       connection.setNetworkTimeout(Runnable::run, MIGRATION_SECONDS * 1_000);
       connection.setAutoCommit(false);
-      new Migrations(Dialect.POSTGRESQL, name, source.schema()).apply(connection, module, loader);
+      new Migrations(parser, name).apply(connection, module, loader);
       connection.commit();
     } catch (SQLException failed) {
       throw cannotOpen(name, failed);

@@ -99,17 +99,18 @@ final class SqlBlobs implements BlobStore {
     this.database = database;
     this.bucket = bucket;
     this.earlier = database.dialect() == Dialect.SQLITE ? new FolderBlobs(database) : null;
-    this.sql = new Statements(SqlBlobs.class, "blobs.sql", database.dialect());
+    this.sql = database.statements(SqlBlobs.class, "blobs.sql");
   }
 
   /** Whether a store has files that only a peer with its bucket can read. */
   static boolean needsBucket(Database database) {
     String onlyObjects = database.dialect() == Dialect.SQLITE ? "" : " WHERE in_bucket = 1";
-    return hasRows(database, "SELECT 1 FROM blobs" + onlyObjects + " LIMIT 1");
+    return hasRows(
+        database, database.sql("SELECT 1 FROM ${schema}.blobs" + onlyObjects + " LIMIT 1"));
   }
 
-  private static boolean hasRows(Database database, String query, Object... values) {
-    return !database.query(query, (_, _) -> true, values).list().isEmpty();
+  private static boolean hasRows(Database database, Sql query) {
+    return !database.query(query, (_, _) -> true).list().isEmpty();
   }
 
   @Override
@@ -176,14 +177,19 @@ final class SqlBlobs implements BlobStore {
   private boolean hasCopy(Digest digest, long size) {
     boolean hasAny = false;
     for (Copy copy :
-        database.query(sql.get("find_copies"), Copy::of, digest.toBytes(), size).list()) {
+        database
+            .query(sql.get("find_copies").with("digest", digest).with("size", size), Copy::of)
+            .list()) {
       if (!copy.isInBucket() || bucket == null || bucket.has(copy.id(), size)) {
         hasAny = true;
       } else {
         await(
             database
                 .writer()
-                .submit(batch -> batch.add(sql.get("distrust_copy"), copy.id().toBytes(), 1)));
+                .submit(
+                    batch ->
+                        batch.add(
+                            sql.get("distrust_copy").with("id", copy.id()).with("complete", 1))));
       }
     }
     return hasAny;
@@ -194,12 +200,12 @@ final class SqlBlobs implements BlobStore {
     Write insert =
         batch ->
             batch.add(
-                sql.get("insert_copy"),
-                id,
-                blob.digest().toBytes(),
-                blob.size(),
-                0,
-                target == null ? 0 : 1);
+                sql.get("insert_copy")
+                    .with("id", id)
+                    .with("digest", blob.digest())
+                    .with("size", blob.size())
+                    .with("complete", 0)
+                    .with("in_bucket", target != null));
     try {
       if (target == null) {
         copyToRows(id, blob, insert);
@@ -213,7 +219,10 @@ final class SqlBlobs implements BlobStore {
       }
     } catch (IOException | RuntimeException failed) {
       // No other writer can have seen a copy that is incomplete.
-      var _ = database.writer().submit(batch -> batch.add(sql.get("drop_copy"), id, 0));
+      var _ =
+          database
+              .writer()
+              .submit(batch -> batch.add(sql.get("drop_copy").with("id", id).with("complete", 0)));
       throw failed instanceof IOException checked
           ? new UncheckedIOException(checked)
           : (RuntimeException) failed;
@@ -227,8 +236,8 @@ final class SqlBlobs implements BlobStore {
       try {
         List<Write> rows = new ArrayList<>(first == 0 ? List.of(insert) : List.of());
         for (int place = first; place < Math.min(count, first + PARTS_PER_WRITE); place++) {
-          Object[] part = row(id, blob, place);
-          rows.add(batch -> batch.add(sql.get("insert_part"), part));
+          Sql part = row(id, blob, place);
+          rows.add(batch -> batch.add(part));
         }
         rows.add(extend(id, blob, first + PARTS_PER_WRITE));
         await(database.writer().submit(Write.all(rows), (long) PARTS_PER_WRITE * PART_SIZE));
@@ -240,18 +249,26 @@ final class SqlBlobs implements BlobStore {
 
   /** Notes that a copy has the parts before an index, and spares it for another hour. */
   private Write extend(byte[] id, Blob blob, int end) {
-    int isComplete = end >= partsOf(blob.size()) ? 1 : 0;
+    boolean isComplete = end >= partsOf(blob.size());
     return batch ->
         batch.addRequired(
-            sql.get("extend_copy"), () -> BlobStore.missing(blob.digest()), isComplete, id);
+            sql.get("extend_copy").with("complete", isComplete).with("id", id),
+            () -> BlobStore.missing(blob.digest()));
   }
 
   @Override
   public void insert(WriteBatch batch, JobId job, Blob blob) throws SQLException, IOException {
     byte[] id = idOf(job.value(), blob);
-    if (batch.execute(sql.get("insert_copy"), id, blob.digest().toBytes(), blob.size(), 1, 0) > 0) {
+    if (batch.execute(
+            sql.get("insert_copy")
+                .with("id", id)
+                .with("digest", blob.digest())
+                .with("size", blob.size())
+                .with("complete", 1)
+                .with("in_bucket", 0))
+        > 0) {
       for (int place = 0; place < partsOf(blob.size()); place++) {
-        batch.execute(sql.get("insert_part"), row(id, blob, place));
+        batch.execute(row(id, blob, place));
       }
     }
   }
@@ -272,9 +289,13 @@ final class SqlBlobs implements BlobStore {
     }
   }
 
-  private static Object[] row(byte[] id, Blob blob, int place) throws IOException {
+  private Sql row(byte[] id, Blob blob, int place) throws IOException {
     byte[] part = part(blob, place);
-    return new Object[] {id, place, checksum(blob.digest(), place, part), part};
+    return sql.get("insert_part")
+        .with("copy_id", id)
+        .with("place", place)
+        .with("checksum", checksum(blob.digest(), place, part))
+        .with("part", part);
   }
 
   /** It includes the digest and the part's index, so that a misplaced part is detected too. */
@@ -308,18 +329,18 @@ final class SqlBlobs implements BlobStore {
     Set<Digest> present = new HashSet<>();
     var _ =
         batch.query(
-            sql.get(database.dialect() == Dialect.SQLITE ? statement + "_alone" : statement),
+            sql.get(database.dialect() == Dialect.SQLITE ? statement + "_alone" : statement)
+                .with("digests", blobs.stream().map(Blob::digest).toList()),
             (row, _) ->
                 (alsoInBucket || row.getInt("in_bucket") == 0)
-                    && present.add(Columns.digest(row, "digest")),
-            database.dialect().anyDigestOf(blobs.stream().map(Blob::digest).toList()));
+                    && present.add(Columns.digest(row, "digest")));
     return present;
   }
 
   @Override
   public boolean contains(Digest digest, long size) {
     return isEarlier(digest, size)
-        || hasRows(database, sql.get("find_copies"), digest.toBytes(), size);
+        || hasRows(database, sql.get("find_copies").with("digest", digest).with("size", size));
   }
 
   @Override
@@ -360,9 +381,9 @@ final class SqlBlobs implements BlobStore {
         return part.bytes().array();
       }
       // This does not wait, since the writer itself reads large lists of files.
-      String drop = sql.get(found.inRow() == null ? "distrust_copy" : "drop_copy");
-      byte[] id = found.copy().toBytes();
-      var _ = database.writer().submit(batch -> batch.add(drop, id, 1));
+      Sql drop = sql.get(found.inRow() == null ? "distrust_copy" : "drop_copy");
+      Digest id = found.copy();
+      var _ = database.writer().submit(batch -> batch.add(drop.with("id", id).with("complete", 1)));
     }
     if (tried.isEmpty() && isEarlier(digest, size)) {
       return part(new Blob(requireNonNull(earlier).open(digest, size), digest), place);
@@ -380,12 +401,12 @@ final class SqlBlobs implements BlobStore {
   private @Nullable Found find(Digest digest, long size, int place, List<Digest> except) {
     return database
         .query(
-            sql.get("read_part"),
-            (row, _) -> new Found(Columns.digest(row, "id"), partIn(row)),
-            digest.toBytes(),
-            size,
-            database.dialect().anyDigestOf(except),
-            place)
+            sql.get("read_part")
+                .with("digest", digest)
+                .with("size", size)
+                .with("except", except)
+                .with("place", place),
+            (row, _) -> new Found(Columns.digest(row, "id"), partIn(row)))
         .optional()
         .orElse(null);
   }
@@ -417,7 +438,7 @@ final class SqlBlobs implements BlobStore {
 
   @Override
   public void mayBeUnused(WriteBatch batch, List<Digest> digests) throws SQLException {
-    batch.execute(sql.get("make_due"), database.dialect().anyDigestOf(digests));
+    batch.execute(sql.get("make_due").with("digests", digests));
     if (earlier != null) {
       earlier.mayBeUnused(batch, digests);
     }
@@ -448,24 +469,23 @@ final class SqlBlobs implements BlobStore {
   private List<Digest> due() {
     return database
         .query(
-            sql.get("due_blobs"),
-            (row, _) -> Columns.digest(row, "digest"),
-            database.clock().millis(),
-            BLOBS_PER_WRITE)
+            sql.get("due_blobs")
+                .with("now_millis", database.clock().millis())
+                .with("limit", BLOBS_PER_WRITE),
+            (row, _) -> Columns.digest(row, "digest"))
         .list();
   }
 
   /** Returns the unused copies of these blobs, and notes that the others need no further look. */
   private List<Copy> unusedAmong(List<Digest> due) {
-    String digests = database.dialect().anyDigestOf(due);
     GroupWriter.Call<List<Copy>> look =
         batch -> {
-          if (!StoreLock.BLOBS.tryAcquire(batch, database.dialect())) {
+          if (!StoreLock.BLOBS.tryAcquire(batch)) {
             return List.of();
           }
-          batch.execute(sql.get("settle_copies"), digests);
-          batch.execute(sql.get("make_unused_due"), digests);
-          return batch.query(sql.get("unused_copies"), Copy::of, digests);
+          batch.execute(sql.get("settle_copies").with("digests", due));
+          batch.execute(sql.get("make_unused_due").with("digests", due));
+          return batch.query(sql.get("unused_copies").with("digests", due), Copy::of);
         };
     return due.isEmpty() ? List.of() : await(database.writer().call(look));
   }
@@ -482,12 +502,15 @@ final class SqlBlobs implements BlobStore {
   }
 
   private boolean deleteObjects(Copy copy) {
-    Object id = copy.id().toBytes();
+    Digest id = copy.id();
     return bucket != null
         && bucket.isReadable()
         && await(database.writer().call(batch -> drop(batch, copy)))
         && bucket.delete(copy.id(), copy.size())
-        && await(database.writer().call(batch -> batch.execute(sql.get("delete_copy"), id) > 0));
+        && await(
+            database
+                .writer()
+                .call(batch -> batch.execute(sql.get("delete_copy").with("id", id)) > 0));
   }
 
   private void deleteRows(Copy copy, BooleanSupplier mayContinue) {
@@ -501,24 +524,25 @@ final class SqlBlobs implements BlobStore {
 
   /** Hides a copy from readers and writers if it is still unused, and returns whether it was. */
   private boolean drop(WriteBatch batch, Copy copy) throws SQLException {
-    Object id = copy.id().toBytes();
+    Digest id = copy.id();
     // A write that names the blob locks its row too. The look at the uses is a second statement,
     // since only that sees what such a write has committed meanwhile.
-    return StoreLock.BLOBS.tryAcquire(batch, database.dialect())
-        && batch.exists(sql.get("lock_copy"), id)
-        && batch.execute(sql.get("drop_if_unused"), id) > 0;
+    return StoreLock.BLOBS.tryAcquire(batch)
+        && batch.exists(sql.get("lock_copy").with("id", id))
+        && batch.execute(sql.get("drop_if_unused").with("id", id)) > 0;
   }
 
   /**
    * Deletes the parts before an index if the copy is still unused. Returns whether more are to go.
    */
   private boolean deleteParts(WriteBatch batch, Copy copy, int end) throws SQLException {
-    Object id = copy.id().toBytes();
+    Digest id = copy.id();
     if (!drop(batch, copy)) {
       return false;
     }
-    batch.execute(sql.get("delete_parts"), id, end);
-    return (long) end * PART_SIZE < copy.size() || batch.execute(sql.get("delete_copy"), id) == 0;
+    batch.execute(sql.get("delete_parts").with("copy_id", id).with("end", end));
+    return (long) end * PART_SIZE < copy.size()
+        || batch.execute(sql.get("delete_copy").with("id", id)) == 0;
   }
 
   private static <T> T await(CompletableFuture<T> write) {

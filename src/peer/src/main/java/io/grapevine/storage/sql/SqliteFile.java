@@ -182,8 +182,8 @@ public final class SqliteFile {
   /** Warns if a file that is no longer the store still has work. It is only read. */
   public static void warnIfLeftBehind(Path file) {
     String count =
-        "SELECT count(*) AS job_count, (SELECT count(*) FROM schedules) AS schedule_count"
-            + " FROM jobs WHERE outcome IS NULL AND parent IS NULL";
+        "SELECT count(*) AS job_count, (SELECT count(*) FROM main.schedules) AS schedule_count"
+            + " FROM main.jobs WHERE outcome IS NULL AND parent IS NULL";
     SQLiteConfig config = new SQLiteConfig();
     config.setReadOnly(true);
     try {

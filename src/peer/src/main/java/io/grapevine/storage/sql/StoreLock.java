@@ -25,21 +25,22 @@ public enum StoreLock {
   BLOBS;
 
   /** Waits for the lock. */
-  public void acquire(WriteBatch batch, Dialect dialect) throws SQLException {
-    if (dialect == Dialect.POSTGRESQL) {
-      var _ = batch.exists("SELECT pg_advisory_xact_lock" + key());
+  public void acquire(WriteBatch batch) throws SQLException {
+    if (batch.dialect() == Dialect.POSTGRESQL) {
+      var _ = batch.exists(batch.sql("SELECT pg_advisory_xact_lock" + key()));
     }
   }
 
   /** Takes the lock unless another peer has it, and returns whether it was free. */
-  public boolean tryAcquire(WriteBatch batch, Dialect dialect) throws SQLException {
-    return dialect == Dialect.SQLITE
-        || batch.exists("SELECT 1 WHERE pg_try_advisory_xact_lock" + key());
+  public boolean tryAcquire(WriteBatch batch) throws SQLException {
+    return batch.dialect() == Dialect.SQLITE
+        || batch.exists(batch.sql("SELECT 1 WHERE pg_try_advisory_xact_lock" + key()));
   }
 
   /** A lock is named after a table, so stores in different schemas do not share it. */
   private String key() {
-    return "((SELECT CAST(tableoid AS INTEGER) FROM grapevine_migrations ORDER BY module LIMIT 1), "
+    return "((SELECT CAST(tableoid AS INTEGER) FROM ${schema}.grapevine_migrations ORDER BY module"
+        + " LIMIT 1), "
         + name().hashCode()
         + ")";
   }

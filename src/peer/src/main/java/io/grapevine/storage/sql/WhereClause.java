@@ -1,30 +1,53 @@
 package io.grapevine.storage.sql;
 
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.function.Function;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The conditions of a query, joined by AND, and the values of their question marks. */
+/** The conditions of a query, joined by AND, and the values of their parameters. */
 public final class WhereClause {
   private final List<String> conditions = new ArrayList<>();
-  private final List<Object> values = new ArrayList<>();
+  private final Map<String, Object> values = new HashMap<>();
 
-  public WhereClause and(String condition, Object... itsValues) {
+  public WhereClause and(String condition) {
     conditions.add(condition);
-    values.addAll(List.of(itsValues));
     return this;
   }
 
-  /** Adds a condition on a column, unless the value is absent. */
-  public <T> WhereClause andIfPresent(
-      String condition, @Nullable T value, Function<T, ?> toColumn) {
-    return value == null ? this : and(condition, toColumn.apply(value));
+  public WhereClause and(String condition, String name, Object value) {
+    return and(condition, Map.of(name, value));
   }
 
-  /** The values, in the order of their question marks. */
-  public List<Object> values() {
-    return values;
+  /** Adds a condition. Its parameters are its own, so another one may use the same names. */
+  public WhereClause and(String condition, Map<String, ?> itsValues) {
+    String suffix = "_" + conditions.size();
+    itsValues.forEach((name, value) -> values.put(name + suffix, value));
+    return and(condition.replaceAll(":\\w+", "$0" + suffix));
+  }
+
+  /** Adds a condition, unless its value is absent. */
+  public WhereClause andIfPresent(String condition, String name, @Nullable Object value) {
+    return value == null ? this : and(condition, name, value);
+  }
+
+  /** Requires that a column has one of these values, of which there must be at least one. */
+  public WhereClause andIn(String column, Collection<?> choices) {
+    Map<String, Object> named = new LinkedHashMap<>();
+    choices.forEach(choice -> named.put(column + named.size(), choice));
+    return and(column + " IN (:" + String.join(", :", named.keySet()) + ")", named);
+  }
+
+  /** Gives the values to a statement that contains this clause. */
+  public Sql bind(Sql statement) {
+    Sql bound = statement;
+    for (Map.Entry<String, Object> value : values.entrySet()) {
+      bound = bound.with(value.getKey(), value.getValue());
+    }
+    return bound;
   }
 
   /** SQL, with a space on either side. */

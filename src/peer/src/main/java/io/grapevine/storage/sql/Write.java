@@ -25,10 +25,18 @@ public interface Write {
     long id = ThreadLocalRandom.current().nextLong();
     return batch -> {
       if (batch.execute(
-              "INSERT INTO applied_writes (at, id) VALUES (?, ?) ON CONFLICT DO NOTHING", at, id)
+              batch
+                  .sql(
+                      "INSERT INTO ${schema}.applied_writes (at, id) VALUES (:at, :id) ON CONFLICT"
+                          + " DO NOTHING")
+                  .with("at", at)
+                  .with("id", id))
           > 0) {
         write.addTo(batch);
-        batch.add("DELETE FROM applied_writes WHERE at < ?", at - Duration.ofHours(1).toMillis());
+        batch.add(
+            batch
+                .sql("DELETE FROM ${schema}.applied_writes WHERE at < :before")
+                .with("before", at - Duration.ofHours(1).toMillis()));
       }
     };
   }

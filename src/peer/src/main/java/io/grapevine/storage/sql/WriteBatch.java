@@ -1,8 +1,5 @@
 package io.grapevine.storage.sql;
 
-import static java.util.Objects.requireNonNull;
-
-import io.grapevine.job.data.WellFormedText;
 import java.lang.reflect.Array;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -27,11 +24,13 @@ import org.springframework.jdbc.core.RowMapperResultSetExtractor;
  */
 public final class WriteBatch {
   private static final int MAX_DEFERRED = 3;
+  private static final List<String> VERBS = List.of("INSERT", "UPDATE", "DELETE");
 
   private final Connection connection;
+  private final SqlParser parser;
   private final Map<String, Batch> batches = new LinkedHashMap<>();
   private final Map<String, PreparedStatement> queries = new LinkedHashMap<>();
-  private final Set<String> used = new LinkedHashSet<>();
+  private final Set<Batch> used = new LinkedHashSet<>();
 
   /** The {@link #exists} queries that have already returned true in this group. */
   private final Set<Object> confirmed = new LinkedHashSet<>();
@@ -57,10 +56,20 @@ public final class WriteBatch {
 
   private boolean isPipelined;
 
-  private record Deferred(String sql, List<Object> values, Runnable ifEmpty) {}
+  private record Deferred(Sql sql, Runnable ifEmpty) {}
 
-  WriteBatch(Connection connection) {
+  WriteBatch(Connection connection, SqlParser parser) {
     this.connection = connection;
+    this.parser = parser;
+  }
+
+  /** Like {@link Database#sql}, for the classes that a database is made of. */
+  Sql sql(String source) {
+    return parser.parse(source);
+  }
+
+  Dialect dialect() {
+    return parser.dialect();
   }
 
   /**
@@ -77,9 +86,9 @@ public final class WriteBatch {
    *
    * @param ifEmpty runs if there is no row, and may throw to roll the transaction back
    */
-  public void defer(String sql, Runnable ifEmpty, Object... values) throws SQLException {
-    if (confirmed.add(List.of(sql, List.of(values)))) {
-      deferred.add(new Deferred(sql, List.of(values), ifEmpty));
+  public void defer(Sql sql, Runnable ifEmpty) throws SQLException {
+    if (confirmed.add(List.of(sql.text(), sql.values()))) {
+      deferred.add(new Deferred(sql, ifEmpty));
       // Each combination of statements stays prepared, so there must be few.
       if (!isPipelined || deferred.size() > MAX_DEFERRED) {
         sendDeferred();
@@ -90,7 +99,7 @@ public final class WriteBatch {
   private void sendDeferred() throws SQLException {
     if (!deferred.isEmpty()) {
       Deferred last = deferred.removeLast();
-      if (query(last.sql(), (_, _) -> true, last.values().toArray()).isEmpty()) {
+      if (query(last.sql(), (_, _) -> true).isEmpty()) {
         last.ifEmpty().run();
       }
     }
@@ -99,10 +108,10 @@ public final class WriteBatch {
   /**
    * Adds one row to an INSERT, UPDATE or DELETE.
    *
-   * @param values byte arrays, texts or numbers, in the order of the question marks
+   * @throws IllegalStateException if a parameter has no value
    */
-  public void add(String sql, @Nullable Object... values) throws SQLException {
-    batch(sql).add(null, values);
+  public void add(Sql sql) throws SQLException {
+    batch(sql).add(sql, null);
   }
 
   /**
@@ -110,29 +119,26 @@ public final class WriteBatch {
    *
    * @param otherwise supplies the exception with which the write fails if the update count is 0
    */
-  public void addRequired(
-      String sql, Supplier<? extends RuntimeException> otherwise, @Nullable Object... values)
+  public void addRequired(Sql sql, Supplier<? extends RuntimeException> otherwise)
       throws SQLException {
-    batch(sql).add(otherwise, values);
+    batch(sql).add(sql, otherwise);
   }
 
   /**
    * Whether a query returns a row. It runs now, before any row of this group is sent, and a
    * positive answer is cached for the rest of the group.
    */
-  public boolean exists(String sql, Object... values) throws SQLException {
-    List<Object> question = new ArrayList<>(List.of(values));
-    question.add(sql);
-    if (!confirmed.contains(question) && !query(sql, (_, _) -> true, values).isEmpty()) {
+  public boolean exists(Sql sql) throws SQLException {
+    List<Object> question = List.of(sql.text(), sql.values());
+    if (!confirmed.contains(question) && !query(sql, (_, _) -> true).isEmpty()) {
       confirmed.add(question);
     }
     return confirmed.contains(question);
   }
 
   /** Runs a statement that returns rows now, before any row of this group is sent. */
-  public <T> List<T> query(String sql, RowMapper<T> mapper, @Nullable Object... values)
-      throws SQLException {
-    return read(run(sql, List.<@Nullable Object[]>of(values)), mapper);
+  public <T> List<T> query(Sql sql, RowMapper<T> mapper) throws SQLException {
+    return read(run(List.of(sql)), mapper);
   }
 
   private static <T> List<T> read(PreparedStatement done, RowMapper<T> mapper) throws SQLException {
@@ -142,52 +148,45 @@ public final class WriteBatch {
   }
 
   /** Runs a change now, before any row of this group is sent. Returns how many rows it changed. */
-  public int execute(String sql, @Nullable Object... values) throws SQLException {
-    return run(sql, List.<@Nullable Object[]>of(values)).getUpdateCount();
+  public int execute(Sql sql) throws SQLException {
+    return run(List.of(sql)).getUpdateCount();
   }
 
   /**
    * Like {@link #query}, for a statement with {@link Dialect#rows} or {@link Dialect#forEach}. All
    * rows take one round trip to PostgreSQL.
    */
-  public <T> List<T> queryAll(String sql, RowMapper<T> mapper, List<@Nullable Object[]> rows)
-      throws SQLException {
-    if (takesColumns(sql) && !rows.isEmpty()) {
-      return read(run(sql, rows), mapper);
+  public <T> List<T> queryAll(List<Sql> rows, RowMapper<T> mapper) throws SQLException {
+    if (!rows.isEmpty() && rows.getFirst().takesColumns()) {
+      return read(run(rows), mapper);
     }
     List<T> found = new ArrayList<>();
-    for (@Nullable Object[] row : rows) {
-      found.addAll(query(sql, mapper, row));
+    for (Sql row : rows) {
+      found.addAll(query(row, mapper));
     }
     return found;
   }
 
-  /** Runs a change now, once for each of these rows. All take one round trip. */
-  public void executeEach(String sql, List<@Nullable Object[]> rows) throws SQLException {
-    if (!rows.isEmpty()) {
-      var _ = sendEach(sql, rows);
-    }
-  }
-
-  private int[] sendEach(String sql, List<@Nullable Object[]> rows) throws SQLException {
+  private int[] sendEach(List<Sql> rows) throws SQLException {
     sendDeferred();
-    PreparedStatement statement = statement(sql);
+    PreparedStatement statement = statement(textOf(rows));
     statement.clearBatch();
-    for (@Nullable Object[] row : rows) {
-      bind(statement, 0, row);
+    for (Sql row : rows) {
+      bind(statement, 0, row.values());
       statement.addBatch();
     }
     return statement.executeBatch();
   }
 
-  /** Like {@link #queryAll}, for a change that returns nothing. */
-  public void executeAll(String sql, List<@Nullable Object[]> rows) throws SQLException {
-    if (takesColumns(sql) && !rows.isEmpty()) {
-      run(sql, rows);
+  /** Runs the rows of one change now. All take one round trip. */
+  public void executeAll(List<Sql> rows) throws SQLException {
+    if (rows.isEmpty()) {
       return;
     }
-    for (@Nullable Object[] row : rows) {
-      execute(sql, row);
+    if (rows.getFirst().takesColumns()) {
+      run(rows);
+    } else {
+      var _ = sendEach(rows);
     }
   }
 
@@ -215,22 +214,26 @@ public final class WriteBatch {
    * Runs a statement behind the deferred queries. It has one row of values, unless it takes
    * columns.
    */
-  private PreparedStatement run(String sql, List<@Nullable Object[]> rows) throws SQLException {
+  private PreparedStatement run(List<Sql> rows) throws SQLException {
+    String text = textOf(rows);
     List<Deferred> ahead = List.copyOf(deferred);
     deferred.clear();
     PreparedStatement statement =
         statement(
             ahead.isEmpty()
-                ? sql
+                ? text
                 : ahead.stream()
-                    .map(Deferred::sql)
-                    .collect(Collectors.joining(";", "", ";" + sql)));
-    Object[] first = ahead.stream().flatMap(it -> it.values().stream()).toArray();
-    bind(statement, 0, first);
-    if (takesColumns(sql)) {
-      bindColumns(statement, first.length, rows);
+                    .map(it -> it.sql().text())
+                    .collect(Collectors.joining(";", "", ";" + text)));
+    int bound = 0;
+    for (Deferred query : ahead) {
+      bind(statement, bound, query.sql().values());
+      bound += query.sql().values().size();
+    }
+    if (rows.getFirst().takesColumns()) {
+      bindColumns(statement, bound, rows);
     } else {
-      bind(statement, first.length, rows.getFirst());
+      bind(statement, bound, rows.getFirst().values());
     }
     statement.execute();
     for (Deferred query : ahead) {
@@ -263,10 +266,10 @@ public final class WriteBatch {
     while (!gathered.isEmpty()) {
       gathered.pollFirstEntry().getValue().addTo(this);
     }
-    for (String verb : List.of("INSERT", "UPDATE", "DELETE")) {
-      for (String sql : used) {
-        if (sql.startsWith(verb)) {
-          batch(sql).send();
+    for (String verb : VERBS) {
+      for (Batch batch : used) {
+        if (batch.verb.equals(verb)) {
+          batch.send();
         }
       }
     }
@@ -282,23 +285,20 @@ public final class WriteBatch {
    */
   void sendAlone() throws SQLException {
     List<Batch> inserts =
-        used.stream()
-            .takeWhile(sql -> sql.startsWith("INSERT") && takesColumns(sql))
-            .map(sql -> requireNonNull(batches.get(sql)))
-            .toList();
+        used.stream().takeWhile(it -> it.verb.equals("INSERT") && it.takesColumns).toList();
     if (inserts.size() > 1 && gathered.isEmpty() && deferred.isEmpty()) {
       PreparedStatement all =
-          statement(inserts.stream().map(it -> it.sql).collect(Collectors.joining(";")));
+          statement(inserts.stream().map(it -> textOf(it.rows)).collect(Collectors.joining(";")));
       int bound = 0;
       for (Batch insert : inserts) {
         bindColumns(all, bound, insert.rows);
-        bound += insert.rows.getFirst().length;
+        bound += insert.rows.getFirst().values().size();
       }
       all.execute();
       for (Batch insert : inserts) {
         insert.check(0, all.getUpdateCount() == insert.rows.size());
         all.getMoreResults();
-        used.remove(insert.sql);
+        used.remove(insert);
       }
     }
     send();
@@ -314,8 +314,8 @@ public final class WriteBatch {
 
   /** Removes all rows, for the next group. */
   void clear() throws SQLException {
-    for (String sql : used) {
-      batch(sql).clear();
+    for (Batch batch : used) {
+      batch.clear();
     }
     used.clear();
     confirmed.clear();
@@ -324,27 +324,24 @@ public final class WriteBatch {
     gathered.clear();
   }
 
-  private Batch batch(String sql) throws SQLException {
-    Batch batch = batches.get(sql);
-    if (batch == null) {
-      if (!sql.startsWith("INSERT") && !sql.startsWith("UPDATE") && !sql.startsWith("DELETE")) {
-        throw new IllegalArgumentException("not an INSERT, UPDATE or DELETE: " + sql);
-      }
-      batch = new Batch(sql);
-      batches.put(sql, batch);
+  private Batch batch(Sql sql) {
+    if (!VERBS.contains(sql.verb())) {
+      throw new IllegalArgumentException("not an INSERT, UPDATE or DELETE: " + sql);
     }
-    used.add(sql);
+    // A missing value fails here, where the stack trace still shows the write.
+    var _ = sql.values();
+    Batch batch = batches.computeIfAbsent(sql.text(), _ -> new Batch(sql));
+    used.add(batch);
     return batch;
   }
 
-  private static void bind(PreparedStatement statement, int offset, @Nullable Object... values)
+  private static void bind(PreparedStatement statement, int offset, List<@Nullable Object> values)
       throws SQLException {
-    for (int i = 0; i < values.length; i++) {
-      switch (values[i]) {
+    for (int i = 0; i < values.size(); i++) {
+      switch (values.get(i)) {
         case null -> statement.setObject(offset + i + 1, null);
         case byte[] bytes -> statement.setBytes(offset + i + 1, bytes);
-        // Peers can send texts that PostgreSQL rejects.
-        case String text -> statement.setString(offset + i + 1, WellFormedText.of(text));
+        case String text -> statement.setString(offset + i + 1, text);
         case Long number -> statement.setLong(offset + i + 1, number);
         case Integer number -> statement.setInt(offset + i + 1, number);
         case Object other ->
@@ -353,21 +350,27 @@ public final class WriteBatch {
     }
   }
 
-  /** Whether a statement has PostgreSQL's form of {@link Dialect#rows}. */
-  private static boolean takesColumns(String sql) {
-    return sql.contains("FROM unnest(");
+  private static String textOf(List<Sql> rows) {
+    String text = rows.getFirst().text();
+    for (Sql row : rows) {
+      if (!row.text().equals(text)) {
+        throw new IllegalArgumentException("these are rows of different statements: " + rows);
+      }
+    }
+    return text;
   }
 
-  private static void bindColumns(
-      PreparedStatement statement, int offset, List<@Nullable Object[]> rows) throws SQLException {
-    for (int column = 0; column < rows.getFirst().length; column++) {
+  private static void bindColumns(PreparedStatement statement, int offset, List<Sql> rows)
+      throws SQLException {
+    List<List<@Nullable Object>> values = rows.stream().map(Sql::values).toList();
+    for (int column = 0; column < values.getFirst().size(); column++) {
       // A column of nulls needs no array, since unnest fills up the shorter ones.
       Object array = null;
       for (int row = 0; row < rows.size(); row++) {
-        Object value = rows.get(row)[column];
+        Object value = values.get(row).get(column);
         if (value != null) {
           array = array == null ? Array.newInstance(value.getClass(), rows.size()) : array;
-          Array.set(array, row, value instanceof String text ? WellFormedText.of(text) : value);
+          Array.set(array, row, value);
         }
       }
       statement.setObject(offset + column + 1, array);
@@ -375,29 +378,31 @@ public final class WriteBatch {
   }
 
   private final class Batch {
-    private final String sql;
-    private final List<@Nullable Object[]> rows = new ArrayList<>();
+    private final String verb;
+    private final boolean takesColumns;
+    private final List<Sql> rows = new ArrayList<>();
     private final List<@Nullable Supplier<? extends RuntimeException>> expectations =
         new ArrayList<>();
 
-    Batch(String sql) {
-      this.sql = sql;
+    Batch(Sql sql) {
+      this.verb = sql.verb();
+      this.takesColumns = sql.takesColumns();
     }
 
-    void add(@Nullable Supplier<? extends RuntimeException> otherwise, @Nullable Object... values) {
-      rows.add(values);
+    void add(Sql row, @Nullable Supplier<? extends RuntimeException> otherwise) {
+      rows.add(row);
       expectations.add(otherwise);
     }
 
     void send() throws SQLException {
-      if (takesColumns(sql)) {
-        PreparedStatement statement = run(sql, rows);
+      if (takesColumns) {
+        PreparedStatement statement = run(rows);
         // The writer finds out which write is at fault by repeating each one alone.
         check(0, statement.getUpdateCount() == rows.size());
         statement.clearParameters();
         return;
       }
-      int[] counts = sendEach(sql, rows);
+      int[] counts = sendEach(rows);
       for (int row = 0; row < counts.length; row++) {
         check(row, counts[row] != 0);
       }

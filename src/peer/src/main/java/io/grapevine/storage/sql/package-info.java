@@ -4,7 +4,7 @@
  * with it. No other package of this module uses SQL.
  *
  * <p>{@link io.grapevine.storage.sql.Database} opens the database and brings its tables up to date.
- * Queries go through {@link io.grapevine.storage.sql.Database#reads()}, on a small pool of
+ * Queries go through {@link io.grapevine.storage.sql.Database#query}, on a small pool of
  * connections. Changes go through {@link io.grapevine.storage.sql.GroupWriter}: one thread with one
  * connection commits many {@link io.grapevine.storage.sql.Write}s in one transaction and completes
  * their futures after the commit.
@@ -26,8 +26,9 @@
  * <h2>Adding a write</h2>
  *
  * <p>Submit a {@link io.grapevine.storage.sql.Write}: {@code writer.submit(batch ->
- * batch.add(INSERT, id, bytes))}. Keep the texts of statements constant: each is prepared once per
- * connection, and all its rows go out in one batch. A group runs all INSERTs first, then the
+ * batch.add(sql.get("release_job").with("id", job)))}. {@link io.grapevine.storage.sql.SqlParser}
+ * explains how statements are written. Keep the texts of statements constant: each is prepared once
+ * per connection, and all its rows go out in one batch. A group runs all INSERTs first, then the
  * UPDATEs, then the DELETEs. A write is repeated if the result of its commit is unknown or if
  * another write of its group failed, so it must change nothing the second time ({@code ON CONFLICT
  * ... DO NOTHING}). Writes become durable in the order in which they were submitted.

@@ -1,63 +1,66 @@
 -- The statements of SqlJobFiles and FileReview. The head of jobs.sql explains the form of this file.
 
 -- name: insert_use
-INSERT INTO file_uses (job, digest, role, client, size, media_type, since)
+INSERT INTO ${schema}.file_uses (job, digest, role, client, size, media_type, since)
 SELECT * FROM ${rows job bytea, digest bytea, role text, client text, size bigint, media_type text, since bigint}
 WHERE TRUE ON CONFLICT DO NOTHING
 
 -- name: share_result
-INSERT INTO file_uses (job, digest, role, client, size, media_type, since)
-SELECT ?, digest, ?, client, size, media_type, since FROM file_uses WHERE job = ? AND role = 'RESULT' ON CONFLICT DO NOTHING
+INSERT INTO ${schema}.file_uses (job, digest, role, client, size, media_type, since)
+SELECT :to_job, digest, :role, client, size, media_type, since FROM ${schema}.file_uses WHERE job = :from_job AND role = 'RESULT'
+ON CONFLICT DO NOTHING
 
 -- name: note_changed_job
-INSERT INTO changed_jobs (job, nonce) SELECT * FROM ${rows job bytea, nonce bigint}
+INSERT INTO ${schema}.changed_jobs (job, nonce) SELECT * FROM ${rows job bytea, nonce bigint}
 
 -- name: note_files_of_jobs
-INSERT INTO changed_files (digest, client, nonce) SELECT digest, client, ? FROM file_uses WHERE job ${anyOf} ON CONFLICT DO NOTHING
+INSERT INTO ${schema}.changed_files (digest, client, nonce) SELECT digest, client, :nonce FROM ${schema}.file_uses
+WHERE job ${anyOf :jobs} ON CONFLICT DO NOTHING
 
 -- name: release_job
-UPDATE jobs SET released = 1 WHERE id = ?
+UPDATE ${schema}.jobs SET released = 1 WHERE id = :id
 
 -- name: delete_result_uses
-DELETE FROM file_uses WHERE job = ? AND role = 'RESULT'
+DELETE FROM ${schema}.file_uses WHERE job = :job AND role = 'RESULT'
 
 -- name: delete_use
 -- A use that was made again since then stays.
-DELETE FROM file_uses WHERE job = ? AND digest = ? AND role = ? AND since <= ?
+DELETE FROM ${schema}.file_uses WHERE job = :job AND digest = :digest AND role = :role AND since <= :since
 
 -- name: file_of_job
-SELECT size, media_type FROM file_uses WHERE job = ? AND digest = ? AND media_type IS NOT NULL LIMIT 1
+SELECT size, media_type FROM ${schema}.file_uses WHERE job = :job AND digest = :digest AND media_type IS NOT NULL LIMIT 1
 
 -- name: kept_by_job
-SELECT digest FROM file_uses WHERE job = ? AND digest ${anyOf}
+SELECT digest FROM ${schema}.file_uses WHERE job = :job AND digest ${anyOf :digests}
 
 -- name: sizes_for_client
-SELECT given.job AS digest, (SELECT size FROM file_uses WHERE digest = given.job AND client = ? LIMIT 1) AS size FROM ${idTable}
+SELECT given.job AS digest, (SELECT size FROM ${schema}.file_uses WHERE digest = given.job AND client = :client LIMIT 1) AS size
+FROM ${idTable :digests}
 
 -- Reviews --------------------------------------------------------------------------------------------------------------
 
 -- name: is_review_due
-SELECT (SELECT review_at FROM file_uses WHERE review_at <= ? ORDER BY review_at LIMIT 1) IS NOT NULL
-  OR (SELECT job FROM changed_jobs ORDER BY job LIMIT 1) IS NOT NULL
-  OR (SELECT digest FROM changed_files ORDER BY digest LIMIT 1) IS NOT NULL
+SELECT (SELECT review_at FROM ${schema}.file_uses WHERE review_at <= :now ORDER BY review_at LIMIT 1) IS NOT NULL
+  OR (SELECT job FROM ${schema}.changed_jobs ORDER BY job LIMIT 1) IS NOT NULL
+  OR (SELECT digest FROM ${schema}.changed_files ORDER BY digest LIMIT 1) IS NOT NULL
 
 -- name: next_changed_jobs
-SELECT job, nonce FROM changed_jobs ORDER BY job LIMIT ?
+SELECT job, nonce FROM ${schema}.changed_jobs ORDER BY job LIMIT :limit
 
 -- name: delete_changed_job
-DELETE FROM changed_jobs WHERE job = ? AND nonce = ?
+DELETE FROM ${schema}.changed_jobs WHERE job = :job AND nonce = :nonce
 
 -- name: next_changed_files
-SELECT digest, client, nonce FROM changed_files ORDER BY digest LIMIT ?
+SELECT digest, client, nonce FROM ${schema}.changed_files ORDER BY digest LIMIT :limit
 
 -- name: delete_changed_file
-DELETE FROM changed_files WHERE digest = ? AND client = ? AND nonce = ?
+DELETE FROM ${schema}.changed_files WHERE digest = :digest AND client = :client AND nonce = :nonce
 
 -- name: dependent_uses
-SELECT job, digest, role FROM file_uses WHERE depends_on ${anyOf} LIMIT ?
+SELECT job, digest, role FROM ${schema}.file_uses WHERE depends_on ${anyOf :jobs} LIMIT :limit
 
 -- name: make_use_due
-UPDATE file_uses SET review_at = 0, depends_on = NULL WHERE job = ? AND digest = ? AND role = ?
+UPDATE ${schema}.file_uses SET review_at = 0, depends_on = NULL WHERE job = :job AND digest = :digest AND role = :role
 
 -- name: uses
 -- Each use with the facts of its tree. The root is looked up, because a retry moves children to another tree.
@@ -70,66 +73,68 @@ SELECT used.job AS job, digest, role, used.client AS client, since, top.id AS ro
   coalesce(
     CASE WHEN own.outcome IS NULL THEN used.job WHEN above.outcome IS NULL THEN own.parent
       WHEN top.outcome IS NULL THEN coalesce(top.id, used.job) END,
-    (SELECT id FROM jobs WHERE id = top.retried_by AND finished_at IS NULL),
-    (SELECT id FROM jobs WHERE role = 'RESULT' AND payload_from = top.id AND outcome IS NULL LIMIT 1),
-    (SELECT CASE WHEN next_attempt_at IS NOT NULL THEN job END FROM callbacks WHERE job = top.id)) AS needed_by
-FROM file_uses used
-LEFT JOIN jobs own ON own.id ${equals used.job}
-LEFT JOIN jobs above ON above.id ${equals own.parent}
-LEFT JOIN jobs top ON top.id ${equals CASE WHEN above.parent IS NULL THEN coalesce(own.parent, used.job) ELSE (
+    (SELECT id FROM ${schema}.jobs WHERE id = top.retried_by AND finished_at IS NULL),
+    (SELECT id FROM ${schema}.jobs WHERE role = 'RESULT' AND payload_from = top.id AND outcome IS NULL LIMIT 1),
+    (SELECT CASE WHEN next_attempt_at IS NOT NULL THEN job END FROM ${schema}.callbacks WHERE job = top.id)) AS needed_by
+FROM ${schema}.file_uses used
+LEFT JOIN ${schema}.jobs own ON own.id ${equals used.job}
+LEFT JOIN ${schema}.jobs above ON above.id ${equals own.parent}
+LEFT JOIN ${schema}.jobs top ON top.id ${equals CASE WHEN above.parent IS NULL THEN coalesce(own.parent, used.job) ELSE (
   WITH RECURSIVE upward AS (
-    SELECT id, parent FROM jobs WHERE id = above.parent
-    UNION ALL SELECT parent, (SELECT parent FROM jobs WHERE id = upward.parent) FROM upward WHERE parent IS NOT NULL)
+    SELECT id, parent FROM ${schema}.jobs WHERE id = above.parent
+    UNION ALL SELECT parent, (SELECT parent FROM ${schema}.jobs WHERE id = upward.parent) FROM upward WHERE parent IS NOT NULL)
   SELECT id FROM upward WHERE parent IS NULL) END}
 
 -- name: due_uses
-${uses} WHERE review_at <= ? ORDER BY review_at LIMIT ?
+${uses} WHERE review_at <= :now ORDER BY review_at LIMIT :limit
 
 -- name: set_state
-UPDATE file_uses SET state = ?, review_at = ?, depends_on = ? WHERE job = ? AND digest = ? AND role = ?
+UPDATE ${schema}.file_uses SET state = :state, review_at = :review_at, depends_on = :depends_on
+WHERE job = :job AND digest = :digest AND role = :role
 
 -- name: highest_use
 ${forEach digest bytea, client text}
-SELECT digest, client, state, since, size FROM file_uses WHERE digest = given.digest AND client = given.client
+SELECT digest, client, state, since, size FROM ${schema}.file_uses WHERE digest = given.digest AND client = given.client
 ORDER BY state DESC, since DESC LIMIT 1
 
 -- name: counted_file
 ${forEach digest bytea, client text}
-SELECT digest, client, state, since, size FROM client_files WHERE digest = given.digest AND client = given.client LIMIT 1
+SELECT digest, client, state, since, size FROM ${schema}.client_files WHERE digest = given.digest AND client = given.client LIMIT 1
 
 -- name: put_file
-INSERT INTO client_files (digest, client, state, since, size) VALUES (?, ?, ?, ?, ?)
+INSERT INTO ${schema}.client_files (digest, client, state, since, size) VALUES (:digest, :client, :state, :since, :size)
 ON CONFLICT (digest, client) DO UPDATE SET state = excluded.state, since = excluded.since, size = excluded.size
 
 -- name: delete_file
-DELETE FROM client_files WHERE digest = ? AND client = ?
+DELETE FROM ${schema}.client_files WHERE digest = :digest AND client = :client
 
 -- name: add_to_account
-INSERT INTO file_accounts (client, state, bytes) VALUES (?, ?, ?)
+INSERT INTO ${schema}.file_accounts (client, state, bytes) VALUES (:client, :state, :bytes)
 ON CONFLICT (client, state) DO UPDATE SET bytes = file_accounts.bytes + excluded.bytes
 
 -- name: delete_empty_account
-DELETE FROM file_accounts WHERE client = ? AND state = ? AND bytes = 0
+DELETE FROM ${schema}.file_accounts WHERE client = :client AND state = :state AND bytes = 0
 
 -- name: accounts
-SELECT client, state, bytes FROM file_accounts
+SELECT client, state, bytes FROM ${schema}.file_accounts
 
 -- Eviction -------------------------------------------------------------------------------------------------------------
 
 -- name: oversized_file
-SELECT digest, client, state, since, size FROM client_files WHERE state = ? AND size > ? ORDER BY size DESC LIMIT 1
+SELECT digest, client, state, since, size FROM ${schema}.client_files WHERE state = :state AND size > :max_size ORDER BY size DESC LIMIT 1
 
 -- name: next_to_evict
-SELECT digest, client, state, since, size FROM client_files WHERE state = ? AND client = ? ORDER BY since LIMIT ?
+SELECT digest, client, state, since, size FROM ${schema}.client_files WHERE state = :state AND client = :client ORDER BY since LIMIT :limit
 
 -- name: evictable_uses
 -- It does not trust the stored states, since a job may have come to need the file after their review.
-SELECT * FROM (SELECT *, CASE WHEN needed_by IS NOT NULL OR fresh_since > ? THEN 1 ELSE 0 END AS is_held FROM (${uses}) facts) each_use
-WHERE digest = ? AND client = ? AND is_held = 0 LIMIT ?
+SELECT * FROM (SELECT *, CASE WHEN needed_by IS NOT NULL OR fresh_since > :fresh_after THEN 1 ELSE 0 END AS is_held
+  FROM (${uses}) facts) each_use
+WHERE digest = :digest AND client = :client AND is_held = 0 LIMIT :limit
 
 -- name: any_use_of_file
-${uses} WHERE digest = ? AND used.client = ? LIMIT 1
+${uses} WHERE digest = :digest AND used.client = :client LIMIT 1
 
 -- name: forbid_reuse
 -- The retry of a tree that has lost a file begins anew.
-UPDATE fan_outs SET reusable = 0 WHERE job ${anyOf} AND reusable = 1
+UPDATE ${schema}.fan_outs SET reusable = 0 WHERE job ${anyOf :jobs} AND reusable = 1

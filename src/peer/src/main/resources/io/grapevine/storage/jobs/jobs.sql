@@ -1,8 +1,9 @@
--- The statements of the queue, for SQLite and PostgreSQL. The class Statements reads this file, and Dialect fills in the
--- placeholders: ${anyOf} compares with a list of ids in one parameter, and ${skipLocked} passes over rows that another
+-- The statements of the queue, for SQLite and PostgreSQL. The class Statements reads this file, and SqlParser fills in the
+-- placeholders. Each table is written as ${schema}.jobs, and each parameter has a name, such as :id.
+-- ${anyOf :ids} compares with a list of ids in one parameter, and ${skipLocked} passes over rows that another
 -- requester is changing. ${rows ...} is a table named "given" with the rows of all writes of one commit, so that one
 -- statement serves them all. After ${forEach ...}, a query runs for each such row, all in one round trip.
--- The tables are described in storage/migration.
+-- The columns of those rows are the parameters. The tables are described in storage/migration.
 --
 -- A statement touches a bounded number of rows, however long the queue is. Only the periodic counts read a whole index.
 --
@@ -17,7 +18,7 @@ version <= 1
 
 -- name: insert_job
 -- It affects a row also when a commit is repeated, but not when the id belongs to another submission.
-INSERT INTO jobs (
+INSERT INTO ${schema}.jobs (
   id, owner, client, type, status, worker, batch, parent, submitted_at, content_size, inline_size,
   waits_for, lane, due_at, timeout, expires_at, wake_at, concurrency_key, concurrency_limit, awaited, payload_from,
   version, history)
@@ -29,13 +30,13 @@ WHERE TRUE
 ON CONFLICT (id) DO UPDATE SET version = jobs.version WHERE jobs.submitted_at = excluded.submitted_at
 
 -- name: insert_submission
-INSERT INTO submissions (job, submission, payload_type, payload_digest, payload, payload_whole_size)
+INSERT INTO ${schema}.submissions (job, submission, payload_type, payload_digest, payload, payload_whole_size)
 SELECT * FROM ${rows job bytea, submission text, payload_type text, payload_digest bytea, payload bytea, payload_whole_size bigint}
 WHERE TRUE ON CONFLICT DO NOTHING
 
 -- name: insert_key
 -- All requesters take keys in the same order, so they cannot deadlock.
-INSERT INTO job_keys (name, fingerprint, job, client, submitted_at)
+INSERT INTO ${schema}.job_keys (name, fingerprint, job, client, submitted_at)
 SELECT * FROM ${rows name text, fingerprint bytea, job bytea, client text, submitted_at bigint} WHERE TRUE ORDER BY name
 ON CONFLICT (name) DO UPDATE SET job = excluded.job WHERE job_keys.job = excluded.job AND job_keys.outcome IS NULL
 
@@ -43,49 +44,49 @@ ON CONFLICT (name) DO UPDATE SET job = excluded.job WHERE job_keys.job = exclude
 ${insert_key} RETURNING job
 
 -- name: insert_predecessor
-INSERT INTO job_predecessors (predecessor, job, vital)
+INSERT INTO ${schema}.job_predecessors (predecessor, job, vital)
 SELECT * FROM ${rows predecessor bytea, job bytea, vital integer} WHERE TRUE ON CONFLICT DO NOTHING
 
 -- name: insert_link
-INSERT INTO job_links (predecessor, job) SELECT * FROM ${rows predecessor bytea, job bytea} WHERE TRUE ON CONFLICT DO NOTHING
+INSERT INTO ${schema}.job_links (predecessor, job) SELECT * FROM ${rows predecessor bytea, job bytea} WHERE TRUE ON CONFLICT DO NOTHING
 
 -- name: take_unique_keys
 -- It returns the job that has the key, and locks the row, so that job's award cannot commit before this submission.
 -- A job that is about to be cancelled passes the key on.
 -- If a commit is repeated, its job may have started meanwhile. That one takes no key, since it would never free it.
-INSERT INTO unique_jobs AS taken (name, job) SELECT * FROM ${rows name bytea, job bytea}
-WHERE (SELECT coalesce(outcome, worker) FROM jobs WHERE id = given.job) IS NULL
+INSERT INTO ${schema}.unique_jobs AS taken (name, job) SELECT * FROM ${rows name bytea, job bytea}
+WHERE (SELECT coalesce(outcome, worker) FROM ${schema}.jobs WHERE id = given.job) IS NULL
 ON CONFLICT (name) DO UPDATE
-SET job = CASE WHEN (SELECT cancellation FROM jobs WHERE id = taken.job) IS NOT NULL THEN excluded.job ELSE taken.job END
+SET job = CASE WHEN (SELECT cancellation FROM ${schema}.jobs WHERE id = taken.job) IS NOT NULL THEN excluded.job ELSE taken.job END
 RETURNING name, job
 
 -- name: free_unique_key
-DELETE FROM unique_jobs WHERE job = ?
+DELETE FROM ${schema}.unique_jobs WHERE job = :job
 
 -- name: await_ends
-UPDATE jobs SET awaited = 1 WHERE id ${anyOf} RETURNING id
+UPDATE ${schema}.jobs SET awaited = 1 WHERE id ${anyOf :ids} RETURNING id
 
 -- name: insert_arrival
-INSERT INTO job_arrivals (job, key_name, fingerprint, concurrency_key, tried_at)
+INSERT INTO ${schema}.job_arrivals (job, key_name, fingerprint, concurrency_key, tried_at)
 SELECT * FROM ${rows job bytea, key_name text, fingerprint bytea, concurrency_key text, tried_at bigint} WHERE TRUE ON CONFLICT DO NOTHING
 
 -- name: key_use
 -- A key counts from the commit of its job, even if that is still among the arrivals.
-SELECT fingerprint, job, submitted_at, outcome, finished_at, 0 AS place FROM job_keys WHERE name = ?
-UNION ALL SELECT fingerprint, job, 0, NULL, NULL, 1 FROM job_arrivals WHERE key_name = ?
+SELECT fingerprint, job, submitted_at, outcome, finished_at, 0 AS place FROM ${schema}.job_keys WHERE name = :name
+UNION ALL SELECT fingerprint, job, 0, NULL, NULL, 1 FROM ${schema}.job_arrivals WHERE key_name = :name
 ORDER BY place, job LIMIT 1
 
 -- name: record_history
 -- The whole history is written each time, so a write can be repeated, and it leaves no gap.
 -- An award and a cancellation lock the same row, so a job never starts after its cancellation was accepted.
-UPDATE jobs SET status = given.status, worker = given.worker, version = given.version, history = given.history
+UPDATE ${schema}.jobs SET status = given.status, worker = given.worker, version = given.version, history = given.history
 FROM ${rows starts integer, status text, worker text, version integer, history text, id bytea, owner text}
 WHERE jobs.id ${equals given.id} AND jobs.owner = given.owner AND (given.starts = 0 OR cancellation IS NULL)
 
 -- name: finish_job
-UPDATE jobs SET outcome = given.status, finished_at = given.finished_at, code_version = given.code_version,
+UPDATE ${schema}.jobs SET outcome = given.status, finished_at = given.finished_at, code_version = given.code_version,
   payload_size = coalesce(payload_size, inline_size, content_size),
-  content_size = given.size + (SELECT coalesce(sum(length(piece)), 0) FROM job_logs WHERE job = jobs.id),
+  content_size = given.size + (SELECT coalesce(sum(length(piece)), 0) FROM ${schema}.job_logs WHERE job = jobs.id),
   result_type = given.result_type, result_digest = given.result_digest, result = given.result, result_whole_size = given.result_whole_size,
   status = given.status, worker = given.worker, version = given.version, history = given.history
 FROM ${rows
@@ -94,210 +95,234 @@ FROM ${rows
 WHERE jobs.id ${equals given.id} AND jobs.owner = given.owner
 
 -- name: await_children
-UPDATE jobs SET owner = NULL, waits_for = 'CHILDREN', result_type = ?, result_digest = ?, result = ?, result_whole_size = ?,
-  status = ?, worker = ?, version = ?, history = ?
-WHERE id = ? AND owner = ?
+UPDATE ${schema}.jobs SET owner = NULL, waits_for = 'CHILDREN', result_type = :result_type, result_digest = :result_digest,
+  result = :result, result_whole_size = :result_whole_size,
+  status = :status, worker = :worker, version = :version, history = :history
+WHERE id = :id AND owner = :owner
 
 -- name: insert_fan_out
 -- It adds a row for a job with a list of its own, and for the retry of a parent that has kept its list.
-INSERT INTO fan_outs (job, root, depth, requester, wake_at)
-SELECT id, coalesce((SELECT root FROM fan_outs WHERE job = given.parent), id),
-  1 + coalesce((SELECT depth FROM fan_outs WHERE job = given.parent), 0), given.requester, given.due
+INSERT INTO ${schema}.fan_outs (job, root, depth, requester, wake_at)
+SELECT id, coalesce((SELECT root FROM ${schema}.fan_outs WHERE job = given.parent), id),
+  1 + coalesce((SELECT depth FROM ${schema}.fan_outs WHERE job = given.parent), 0), given.requester, given.due
 FROM ${rows id bytea, parent bytea, requester text, due bigint, retry_of bytea}
-WHERE retry_of IS NULL OR (SELECT reusable FROM fan_outs WHERE job = given.retry_of) = 1
+WHERE retry_of IS NULL OR (SELECT reusable FROM ${schema}.fan_outs WHERE job = given.retry_of) = 1
 ON CONFLICT DO NOTHING
 
 -- name: wake_parents
-UPDATE fan_outs SET wake_at = ?, version = version + 1 WHERE job ${anyOf}
+UPDATE ${schema}.fan_outs SET wake_at = :wake_at, version = version + 1 WHERE job ${anyOf :jobs}
 
 -- name: add_rewards
 -- It runs before finish_job, so a commit that is repeated finds its jobs finished and adds nothing.
-INSERT INTO rewards (worker, requester, reward)
+INSERT INTO ${schema}.rewards (worker, requester, reward)
 SELECT worker, requester, sum(reward) FROM ${rows id bytea, worker text, requester text, reward bigint}
-WHERE (SELECT outcome IS NULL FROM jobs WHERE id = given.id ${forUpdate}) GROUP BY worker, requester
+WHERE (SELECT outcome IS NULL FROM ${schema}.jobs WHERE id = given.id ${forUpdate}) GROUP BY worker, requester
 ON CONFLICT (worker, requester) DO UPDATE SET reward = rewards.reward + excluded.reward
 
 -- name: give_back
 -- The job keeps its due_at, and so its place in its lane. Without a time to wake up, it waits until it expires.
-UPDATE jobs SET owner = NULL, waits_for = ?, wake_at = coalesce(?, expires_at),
-  status = ?, worker = ?, version = ?, history = ?
-WHERE id = ? AND owner = ?
+UPDATE ${schema}.jobs SET owner = NULL, waits_for = :waits_for, wake_at = coalesce(:wake_at, expires_at),
+  status = :status, worker = :worker, version = :version, history = :history
+WHERE id = :id AND owner = :owner
 
 -- name: mark_damaged
-UPDATE jobs SET status = ?, outcome = 'FAILED', finished_at = ?, content_size = coalesce(inline_size, content_size) WHERE id = ? AND owner = ?
+UPDATE ${schema}.jobs SET status = :status, outcome = 'FAILED', finished_at = :finished_at,
+  content_size = coalesce(inline_size, content_size) WHERE id = :id AND owner = :owner
 
 -- name: append_log
-INSERT INTO job_logs (job, attempt, ends_at, piece) SELECT id, ?, ?, ? FROM jobs WHERE id = ? ON CONFLICT DO NOTHING
+INSERT INTO ${schema}.job_logs (job, attempt, ends_at, piece) SELECT id, :attempt, :ends_at, :piece FROM ${schema}.jobs WHERE id = :job
+ON CONFLICT DO NOTHING
 
 -- name: trim_log
-DELETE FROM job_logs WHERE job = ? AND attempt = ? AND ends_at > ? AND ends_at <= ?
+DELETE FROM ${schema}.job_logs WHERE job = :job AND attempt = :attempt AND ends_at > :after AND ends_at <= :up_to
 
 -- name: read_log
-SELECT ends_at, piece FROM job_logs WHERE job = ? AND attempt = ? AND ends_at > ? ORDER BY ends_at
+SELECT ends_at, piece FROM ${schema}.job_logs WHERE job = :job AND attempt = :attempt AND ends_at > :after ORDER BY ends_at
 
 -- Claims ---------------------------------------------------------------------------------------------------------------
 
 -- name: lock_lane
 -- It begins at a cursor, which the class LaneCursors explains, and has the columns of load_jobs.
 WITH next AS MATERIALIZED (
-  SELECT id, due_at, expires_at, cancellation, version, history FROM jobs
-  WHERE waits_for = 'WORKER' AND lane = ? AND (due_at, id) >= (?, ?) AND ${readable} ORDER BY due_at, id LIMIT ? ${skipLocked})
+  SELECT id, due_at, expires_at, cancellation, version, history FROM ${schema}.jobs
+  WHERE waits_for = 'WORKER' AND lane = :lane AND (due_at, id) >= (:from_due_at, :from_id) AND ${readable}
+  ORDER BY due_at, id LIMIT :limit ${skipLocked})
 SELECT payload_type, payload_digest, payload, payload_whole_size,
   id, due_at, expires_at, cancellation, version, submission || history AS history
-FROM next CROSS JOIN submissions WHERE job ${equals next.id} ORDER BY due_at, id
+FROM next CROSS JOIN ${schema}.submissions WHERE job ${equals next.id} ORDER BY due_at, id
 
 -- name: award_jobs
 -- A job that is claimed without an award has only its id and the owner.
-UPDATE jobs SET owner = given.owner, waits_for = NULL, status = coalesce(given.status, jobs.status), worker = coalesce(given.worker, jobs.worker),
+UPDATE ${schema}.jobs SET owner = given.owner, waits_for = NULL, status = coalesce(given.status, jobs.status),
+  worker = coalesce(given.worker, jobs.worker),
   version = coalesce(given.version, jobs.version), history = coalesce(given.history, jobs.history)
 FROM ${rows id bytea, owner text, status text, worker text, version integer, history text}
 WHERE jobs.id ${equals given.id}
 
 -- name: move_oversized
 WITH next AS MATERIALIZED (
-  SELECT id, content_size FROM jobs WHERE waits_for = 'WORKER' AND lane = ? AND (due_at, id) >= (?, ?) ORDER BY due_at, id LIMIT ? ${skipLocked})
-UPDATE jobs SET lane = ? WHERE id ${in SELECT id FROM next WHERE content_size > ?}
+  SELECT id, content_size FROM ${schema}.jobs WHERE waits_for = 'WORKER' AND lane = :lane AND (due_at, id) >= (:from_due_at, :from_id)
+  ORDER BY due_at, id LIMIT :limit ${skipLocked})
+UPDATE ${schema}.jobs SET lane = :oversized_lane WHERE id ${in SELECT id FROM next WHERE content_size > :max_size}
 
 -- name: first_of_lane
-SELECT due_at, id FROM jobs WHERE waits_for = 'WORKER' AND lane = ? AND ${readable} ORDER BY due_at, id LIMIT 1
+SELECT due_at, id FROM ${schema}.jobs WHERE waits_for = 'WORKER' AND lane = :lane AND ${readable} ORDER BY due_at, id LIMIT 1
 
 -- name: claim_jobs
 -- For jobs that have to end, whatever they wait for.
-WITH next AS MATERIALIZED (SELECT id FROM jobs WHERE id ${anyOf} AND owner IS NULL AND waits_for <> 'CHILDREN' AND ${readable} ${skipLocked})
-UPDATE jobs SET owner = ?, waits_for = NULL WHERE id ${in SELECT id FROM next}
+WITH next AS MATERIALIZED (SELECT id FROM ${schema}.jobs
+  WHERE id ${anyOf :ids} AND owner IS NULL AND waits_for <> 'CHILDREN' AND ${readable} ${skipLocked})
+UPDATE ${schema}.jobs SET owner = :owner, waits_for = NULL WHERE id ${in SELECT id FROM next}
 RETURNING id
 
 -- name: take_over
-WITH next AS MATERIALIZED (SELECT id FROM jobs WHERE owner = ? AND outcome IS NULL AND ${readable} ORDER BY id LIMIT ? ${skipLocked})
-UPDATE jobs SET owner = ? WHERE id ${in SELECT id FROM next}
+WITH next AS MATERIALIZED (SELECT id FROM ${schema}.jobs WHERE owner = :old_owner AND outcome IS NULL AND ${readable}
+  ORDER BY id LIMIT :limit ${skipLocked})
+UPDATE ${schema}.jobs SET owner = :new_owner WHERE id ${in SELECT id FROM next}
 RETURNING id
 
 -- name: own_jobs
-SELECT id FROM jobs WHERE owner = ? AND outcome IS NULL AND ${readable} ORDER BY id
+SELECT id FROM ${schema}.jobs WHERE owner = :owner AND outcome IS NULL AND ${readable} ORDER BY id
 
 -- name: unfinished_among
 -- Each id is looked up by itself. For a list, a reading connection may keep a sequential scan that it planned for an empty table.
-SELECT job FROM ${idTable} WHERE (SELECT finished_at IS NULL FROM jobs WHERE id = given.job)
+SELECT job FROM ${idTable :ids} WHERE (SELECT finished_at IS NULL FROM ${schema}.jobs WHERE id = given.job)
 
 -- name: load_jobs
 -- What a requester needs to run a job.
 SELECT payload_type, payload_digest, payload, payload_whole_size,
   id, expires_at, cancellation, version, submission || history AS history
-FROM jobs CROSS JOIN submissions WHERE id ${anyOf} AND job ${equals jobs.id}
+FROM ${schema}.jobs CROSS JOIN ${schema}.submissions WHERE id ${anyOf :ids} AND job ${equals jobs.id}
+
+-- name: histories
+SELECT id, status, finished_at, version, coalesce((SELECT submission FROM ${schema}.submissions WHERE job = id), '') || history AS history
+FROM ${schema}.jobs
+
+-- name: find_job
+${histories} WHERE id = :id
+
+-- name: find_jobs
+${histories} WHERE id ${anyOf :ids}
 
 -- name: cancellations_of_owner
-SELECT id, cancellation FROM jobs WHERE cancellation IS NOT NULL AND outcome IS NULL AND coalesce(owner, '') = ?
+SELECT id, cancellation FROM ${schema}.jobs WHERE cancellation IS NOT NULL AND outcome IS NULL AND coalesce(owner, '') = :owner
 
 -- Looking at the queue -------------------------------------------------------------------------------------------------
 
 -- name: has_ends
-SELECT awaited FROM jobs WHERE awaited = 1 AND outcome IS NOT NULL ORDER BY awaited LIMIT 1
+SELECT awaited FROM ${schema}.jobs WHERE awaited = 1 AND outcome IS NOT NULL ORDER BY awaited LIMIT 1
 
 -- name: look
 SELECT
-  (SELECT wake_at FROM jobs WHERE waits_for = 'TIME' ORDER BY wake_at LIMIT 1) AS next_due_at,
-  (SELECT wake_at FROM jobs WHERE waits_for = 'WORKER' AND ${readable} ORDER BY wake_at LIMIT 1) AS next_expiry,
+  (SELECT wake_at FROM ${schema}.jobs WHERE waits_for = 'TIME' ORDER BY wake_at LIMIT 1) AS next_due_at,
+  (SELECT wake_at FROM ${schema}.jobs WHERE waits_for = 'WORKER' AND ${readable} ORDER BY wake_at LIMIT 1) AS next_expiry,
   (${has_ends}) AS has_ends,
-  EXISTS (SELECT 1 FROM job_predecessors) AS has_successors,
-  (SELECT 1 FROM jobs WHERE cancellation IS NOT NULL AND outcome IS NULL ORDER BY coalesce(owner, ''), submitted_at LIMIT 1)
+  EXISTS (SELECT 1 FROM ${schema}.job_predecessors) AS has_successors,
+  (SELECT 1 FROM ${schema}.jobs WHERE cancellation IS NOT NULL AND outcome IS NULL ORDER BY coalesce(owner, ''), submitted_at LIMIT 1)
     IS NOT NULL AS has_cancellations,
-  EXISTS (SELECT 1 FROM job_arrivals WHERE coalesce((SELECT ${readable} FROM jobs WHERE id = job), TRUE)) AS has_arrivals
+  EXISTS (SELECT 1 FROM ${schema}.job_arrivals
+    WHERE coalesce((SELECT ${readable} FROM ${schema}.jobs WHERE id = job), TRUE)) AS has_arrivals
 
 -- name: next_lane
 -- The first job and the length of the next lane. Repeating it walks the lanes without reading their jobs.
-SELECT lane, id, content_size, version, coalesce((SELECT submission FROM submissions WHERE job = head.id), '') AS submission,
+SELECT lane, id, content_size, version, coalesce((SELECT submission FROM ${schema}.submissions WHERE job = head.id), '') AS submission,
   (SELECT count(*) FROM (
-    SELECT 1 FROM jobs WHERE waits_for = 'WORKER' AND lane = head.lane AND due_at >= head.due_at ORDER BY due_at LIMIT ?) counted) AS job_count,
+    SELECT 1 FROM ${schema}.jobs WHERE waits_for = 'WORKER' AND lane = head.lane AND due_at >= head.due_at
+    ORDER BY due_at LIMIT :max_counted) counted) AS job_count,
   due_at
-FROM jobs head WHERE waits_for = 'WORKER' AND lane > ? AND ${readable} ORDER BY lane, due_at, id LIMIT 1
+FROM ${schema}.jobs head WHERE waits_for = 'WORKER' AND lane > :after AND ${readable} ORDER BY lane, due_at, id LIMIT 1
 
 -- name: expired_jobs
-SELECT id, content_size FROM jobs WHERE waits_for = 'WORKER' AND wake_at <= ? AND ${readable} ORDER BY wake_at LIMIT ?
+SELECT id, content_size FROM ${schema}.jobs WHERE waits_for = 'WORKER' AND wake_at <= :now AND ${readable} ORDER BY wake_at LIMIT :limit
 
 -- name: postpone_expiry
 -- A pause changes no job at once, since there may be millions. A job that would expire is looked at again later instead,
 -- and the longer the pause has lasted, the less often.
-UPDATE jobs SET wake_at = CASE WHEN paused = 1 THEN ? + ${greatest}(timeout, (? - changed_at) / 10) ELSE changed_at + timeout END
-FROM queues
-WHERE id ${anyOf} AND coalesce(waits_for, '') = 'WORKER' AND queues.type = jobs.type AND (paused = 1 OR changed_at + timeout > ?)
+UPDATE ${schema}.jobs SET wake_at = CASE WHEN paused = 1 THEN :now + ${greatest}(timeout, (:now - changed_at) / 10)
+  ELSE changed_at + timeout END
+FROM ${schema}.queues
+WHERE id ${anyOf :ids} AND coalesce(waits_for, '') = 'WORKER' AND queues.type = jobs.type AND (paused = 1 OR changed_at + timeout > :now)
 RETURNING id
 
 -- name: cancelled_jobs
-SELECT id, content_size FROM jobs WHERE cancellation IS NOT NULL AND outcome IS NULL AND coalesce(owner, '') = '' AND ${readable}
+SELECT id, content_size FROM ${schema}.jobs WHERE cancellation IS NOT NULL AND outcome IS NULL AND coalesce(owner, '') = '' AND ${readable}
   AND coalesce(waits_for, '') <> 'CHILDREN'
-ORDER BY submitted_at LIMIT ?
+ORDER BY submitted_at LIMIT :limit
 
 -- Promotion ------------------------------------------------------------------------------------------------------------
 
 -- name: take_arrivals
 WITH next AS MATERIALIZED (
-  SELECT job FROM job_arrivals WHERE coalesce((SELECT ${readable} FROM jobs WHERE id = job), TRUE) ORDER BY tried_at, job LIMIT ?)
-DELETE FROM job_arrivals WHERE job ${in SELECT job FROM next}
-RETURNING job, key_name, fingerprint, (SELECT version FROM jobs WHERE id = job) AS version,
-  (SELECT submission FROM submissions WHERE submissions.job = job_arrivals.job) AS submission, tried_at
+  SELECT job FROM ${schema}.job_arrivals WHERE coalesce((SELECT ${readable} FROM ${schema}.jobs WHERE id = job), TRUE)
+  ORDER BY tried_at, job LIMIT :limit)
+DELETE FROM ${schema}.job_arrivals WHERE job ${in SELECT job FROM next}
+RETURNING job, key_name, fingerprint, (SELECT version FROM ${schema}.jobs WHERE id = job) AS version,
+  (SELECT submission FROM ${schema}.submissions WHERE submissions.job = job_arrivals.job) AS submission, tried_at
 
 -- name: pass_arrivals
-UPDATE jobs SET waits_for = 'TIME' WHERE id ${anyOf} AND coalesce(waits_for, '') = 'PREDECESSOR'
+UPDATE ${schema}.jobs SET waits_for = 'TIME' WHERE id ${anyOf :ids} AND coalesce(waits_for, '') = 'PREDECESSOR'
 
 -- name: notice_ends
-WITH ended AS MATERIALIZED (SELECT id FROM jobs WHERE awaited = 1 AND outcome IS NOT NULL LIMIT ? ${skipLocked})
-UPDATE jobs SET awaited = NULL WHERE id ${in SELECT id FROM ended}
+WITH ended AS MATERIALIZED (SELECT id FROM ${schema}.jobs WHERE awaited = 1 AND outcome IS NOT NULL LIMIT :limit ${skipLocked})
+UPDATE ${schema}.jobs SET awaited = NULL WHERE id ${in SELECT id FROM ended}
 RETURNING id, outcome, concurrency_key, result_type
 
 -- name: next_successors
 -- The column "available" is null for a job that another transaction has locked.
 ${forEach id bytea, most integer}
-SELECT predecessor, job, (SELECT 1 FROM jobs WHERE id = job ${skipLocked}) AS available FROM job_predecessors
+SELECT predecessor, job, (SELECT 1 FROM ${schema}.jobs WHERE id = job ${skipLocked}) AS available FROM ${schema}.job_predecessors
 WHERE predecessor = given.id ORDER BY job LIMIT given.most
 
 -- name: unlink_successors
 -- With coalesce, the planner finds the rows by their jobs, and not among all successors.
-DELETE FROM job_predecessors WHERE coalesce(predecessor, job) ${anyOf} AND job ${anyOf}
-RETURNING predecessor, job, vital, (SELECT payload_from FROM jobs WHERE id = job) = predecessor AS needs_result
+DELETE FROM ${schema}.job_predecessors WHERE coalesce(predecessor, job) ${anyOf :predecessors} AND job ${anyOf :successors}
+RETURNING predecessor, job, vital, (SELECT payload_from FROM ${schema}.jobs WHERE id = job) = predecessor AS needs_result
 
 -- name: resize_chained
-UPDATE jobs SET (content_size, inline_size) = (
+UPDATE ${schema}.jobs SET (content_size, inline_size) = (
   SELECT coalesce(result_whole_size, length(result)), length(result)
-  FROM jobs source WHERE source.id = jobs.payload_from)
-WHERE id ${anyOf} AND coalesce(waits_for, '') = 'PREDECESSOR'
-RETURNING id, content_size, version, coalesce((SELECT submission FROM submissions WHERE job = id), '') AS submission
+  FROM ${schema}.jobs source WHERE source.id = jobs.payload_from)
+WHERE id ${anyOf :ids} AND coalesce(waits_for, '') = 'PREDECESSOR'
+RETURNING id, content_size, version, coalesce((SELECT submission FROM ${schema}.submissions WHERE job = id), '') AS submission
 
 -- name: set_lane
-UPDATE jobs SET lane = given.lane FROM ${rows lane bigint, id bytea} WHERE jobs.id ${equals given.id}
+UPDATE ${schema}.jobs SET lane = given.lane FROM ${rows lane bigint, id bytea} WHERE jobs.id ${equals given.id}
 
 -- name: pass_result
-UPDATE submissions SET payload_type = given.media_type,
-  (payload_digest, payload, payload_whole_size) = (SELECT result_digest, result, result_whole_size FROM jobs WHERE id = given.source)
+UPDATE ${schema}.submissions SET payload_type = given.media_type,
+  (payload_digest, payload, payload_whole_size) = (
+    SELECT result_digest, result, result_whole_size FROM ${schema}.jobs WHERE id = given.source)
 FROM ${rows media_type text, source bytea, successor bytea} WHERE job ${equals given.successor}
 RETURNING job, payload_whole_size
 
 -- name: free_successors
 -- Here and below, coalesce makes the planner find the jobs by their ids, and not among all that wait for the same reason.
-UPDATE jobs SET waits_for = 'TIME', due_at = ${greatest}(due_at, ?)
-WHERE id ${anyOf} AND coalesce(waits_for, '') = 'PREDECESSOR' AND cancellation IS NULL
-  AND (SELECT 1 FROM job_predecessors WHERE job = jobs.id LIMIT 1) IS NULL
+UPDATE ${schema}.jobs SET waits_for = 'TIME', due_at = ${greatest}(due_at, :now)
+WHERE id ${anyOf :ids} AND coalesce(waits_for, '') = 'PREDECESSOR' AND cancellation IS NULL
+  AND (SELECT 1 FROM ${schema}.job_predecessors WHERE job = jobs.id LIMIT 1) IS NULL
 
 -- name: cancel_job
-UPDATE jobs SET cancellation = given.reason FROM ${rows id bytea, reason text}
+UPDATE ${schema}.jobs SET cancellation = given.reason FROM ${rows id bytea, reason text}
 WHERE jobs.id ${equals given.id} AND coalesce(outcome, cancellation) IS NULL
 
 -- name: make_due
-UPDATE jobs SET wake_at = ?, due_at = ? WHERE id = ? AND coalesce(waits_for, '') IN ('PREDECESSOR', 'TIME') AND wake_at > ?
+UPDATE ${schema}.jobs SET wake_at = :now, due_at = :now
+WHERE id = :id AND coalesce(waits_for, '') IN ('PREDECESSOR', 'TIME') AND wake_at > :now
 
 -- name: due_jobs
-SELECT id, CASE WHEN holds_key = 0 THEN concurrency_key END AS wanted_key FROM jobs
-WHERE waits_for = 'TIME' AND wake_at <= ? ORDER BY wake_at LIMIT ? ${skipLocked}
+SELECT id, CASE WHEN holds_key = 0 THEN concurrency_key END AS wanted_key FROM ${schema}.jobs
+WHERE waits_for = 'TIME' AND wake_at <= :now ORDER BY wake_at LIMIT :limit ${skipLocked}
 
 -- name: await_key
 -- Without a time, the index of a key has these jobs in the order in which they were stored.
-UPDATE jobs SET waits_for = 'KEY', wake_at = 0 WHERE id ${anyOf} AND coalesce(waits_for, '') = 'TIME'
+UPDATE ${schema}.jobs SET waits_for = 'KEY', wake_at = 0 WHERE id ${anyOf :ids} AND coalesce(waits_for, '') = 'TIME'
 
 -- name: await_worker
 -- The timeout begins when a job gets here for the first time. A job that has its list of children already needs no worker.
-UPDATE jobs SET waits_for = coalesce((SELECT 'CHILDREN' FROM fan_outs WHERE job = jobs.id), 'WORKER'),
+UPDATE ${schema}.jobs SET waits_for = coalesce((SELECT 'CHILDREN' FROM ${schema}.fan_outs WHERE job = jobs.id), 'WORKER'),
   status = CASE WHEN status = 'SCHEDULED' THEN 'QUEUED' ELSE status END,
-  ready_at = ${greatest}(due_at, wake_at), expires_at = coalesce(expires_at, ? + timeout), wake_at = coalesce(expires_at, ? + timeout)
-WHERE id ${anyOf} AND coalesce(waits_for, '') IN ('TIME', 'KEY')
+  ready_at = ${greatest}(due_at, wake_at), expires_at = coalesce(expires_at, :now + timeout), wake_at = coalesce(expires_at, :now + timeout)
+WHERE id ${anyOf :ids} AND coalesce(waits_for, '') IN ('TIME', 'KEY')
 RETURNING id, lane, waits_for = 'CHILDREN' AS is_parent
 
 -- name: next_of_keys
@@ -305,23 +330,25 @@ RETURNING id, lane, waits_for = 'CHILDREN' AS is_parent
 -- TIME, and the first arrival, are among them, so that a later job cannot overtake those. An arrival has the limit 0.
 ${forEach name text, due bigint, most integer}
 SELECT id, concurrency_key, CASE WHEN waits_for IN ('TIME', 'KEY') THEN concurrency_limit ELSE 0 END AS max_holders,
-  (SELECT count(*) FROM jobs WHERE concurrency_key = given.name AND holds_key = 1 AND outcome IS NULL) AS holders
-FROM jobs WHERE id ${in
+  (SELECT count(*) FROM ${schema}.jobs WHERE concurrency_key = given.name AND holds_key = 1 AND outcome IS NULL) AS holders
+FROM ${schema}.jobs WHERE id ${in
   SELECT id FROM (
-    SELECT id FROM jobs WHERE concurrency_key = given.name AND holds_key = 0 AND outcome IS NULL AND coalesce(waits_for, '') = 'KEY'
+    SELECT id FROM ${schema}.jobs WHERE concurrency_key = given.name AND holds_key = 0 AND outcome IS NULL
+      AND coalesce(waits_for, '') = 'KEY'
     ORDER BY wake_at, position, id LIMIT given.most) waiting
   UNION ALL SELECT id FROM (
-    SELECT id FROM jobs WHERE concurrency_key = given.name AND holds_key = 0 AND outcome IS NULL AND coalesce(waits_for, '') = 'TIME'
+    SELECT id FROM ${schema}.jobs WHERE concurrency_key = given.name AND holds_key = 0 AND outcome IS NULL
+      AND coalesce(waits_for, '') = 'TIME'
       AND wake_at <= given.due ORDER BY wake_at, position, id LIMIT given.most) timed
-  UNION ALL SELECT job FROM (SELECT job FROM job_arrivals WHERE concurrency_key = given.name ORDER BY job LIMIT 1) arrived}
+  UNION ALL SELECT job FROM (SELECT job FROM ${schema}.job_arrivals WHERE concurrency_key = given.name ORDER BY job LIMIT 1) arrived}
 ORDER BY position, id LIMIT given.most
 
 -- name: grant_keys
-UPDATE jobs SET holds_key = 1, due_at = ? WHERE id ${anyOf}
+UPDATE ${schema}.jobs SET holds_key = 1, due_at = :now WHERE id ${anyOf :ids}
 
 -- name: locked_jobs
 -- The jobs that another transaction has locked. This one locks the others.
-SELECT id FROM jobs wanted WHERE id ${anyOf} AND (SELECT 1 FROM jobs WHERE id = wanted.id ${skipLocked}) IS NULL
+SELECT id FROM ${schema}.jobs wanted WHERE id ${anyOf :ids} AND (SELECT 1 FROM ${schema}.jobs WHERE id = wanted.id ${skipLocked}) IS NULL
 
 -- Counting -------------------------------------------------------------------------------------------------------------
 
@@ -334,84 +361,104 @@ SELECT client, type,
   sum(sums.job_count) AS job_count, sum(sums.bytes) AS bytes, min(sums.oldest) AS oldest
 FROM (
   SELECT waits_for, lane, count(*) AS job_count, sum(coalesce(inline_size, content_size)) AS bytes, min(coalesce(ready_at, due_at)) AS oldest
-  FROM jobs WHERE waits_for IS NOT NULL GROUP BY waits_for, lane) sums
-CROSS JOIN jobs
-WHERE id = (SELECT id FROM jobs member WHERE member.waits_for = sums.waits_for AND member.lane = sums.lane ORDER BY due_at LIMIT 1)
+  FROM ${schema}.jobs WHERE waits_for IS NOT NULL GROUP BY waits_for, lane) sums
+CROSS JOIN ${schema}.jobs
+WHERE id = (SELECT id FROM ${schema}.jobs member WHERE member.waits_for = sums.waits_for AND member.lane = sums.lane
+  ORDER BY due_at LIMIT 1)
 GROUP BY 1, 2, 3
 UNION ALL
 SELECT client, type, CASE WHEN status IN ('QUEUED', 'SOLICITING') THEN 'DUE' ELSE 'RUNNING' END,
   count(*), sum(coalesce(inline_size, content_size)), min(coalesce(ready_at, due_at))
-FROM jobs WHERE owner > '' AND outcome IS NULL GROUP BY 1, 2, 3
+FROM ${schema}.jobs WHERE owner > '' AND outcome IS NULL GROUP BY 1, 2, 3
 
 -- name: count_dead
-SELECT type, count(*) AS job_count FROM jobs
+SELECT type, count(*) AS job_count FROM ${schema}.jobs
 WHERE coalesce(outcome, status) IN ('FAILED', 'REFUSED', 'EXPIRED') AND parent IS NULL AND retried_by IS NULL GROUP BY type
 
 -- name: count_recent_ends
 -- The recursion is a loose index scan, which finds the clients of each outcome. So only recent jobs are read.
 WITH RECURSIVE accounts AS (
-  SELECT column1 AS ending, (SELECT client FROM jobs WHERE outcome = column1 ORDER BY client LIMIT 1) AS name
+  SELECT column1 AS ending, (SELECT client FROM ${schema}.jobs WHERE outcome = column1 ORDER BY client LIMIT 1) AS name
   FROM (VALUES ('SUCCEEDED'), ('FAILED'), ('REFUSED'), ('EXPIRED')) outcomes
-  UNION ALL SELECT ending, (SELECT client FROM jobs WHERE outcome = ending AND client > name ORDER BY client LIMIT 1)
+  UNION ALL SELECT ending, (SELECT client FROM ${schema}.jobs WHERE outcome = ending AND client > name ORDER BY client LIMIT 1)
   FROM accounts WHERE name IS NOT NULL)
-SELECT type, (finished_at - ?) / ? AS period_index, outcome = 'SUCCEEDED' AS succeeded, count(*) AS job_count
-FROM accounts CROSS JOIN jobs WHERE id ${in SELECT id FROM jobs WHERE outcome = ending AND client = name AND finished_at >= ?}
+SELECT type, (finished_at - :start) / :period AS period_index, outcome = 'SUCCEEDED' AS succeeded, count(*) AS job_count
+FROM accounts CROSS JOIN ${schema}.jobs
+WHERE id ${in SELECT id FROM ${schema}.jobs WHERE outcome = ending AND client = name AND finished_at >= :start}
 GROUP BY 1, 2, 3
 
 -- name: end_of_keys
 -- Whole indexes are counted in portions, so that no statement holds its snapshot for long. This finds the end of one.
-SELECT job FROM job_keys WHERE job > ? ORDER BY job LIMIT 1 OFFSET 50000
+SELECT job FROM ${schema}.job_keys WHERE job > :after ORDER BY job LIMIT 1 OFFSET 50000
 
 -- name: count_keys
-SELECT client, count(*) AS key_count FROM job_keys WHERE job > ? AND job <= ? GROUP BY client
+SELECT client, count(*) AS key_count FROM ${schema}.job_keys WHERE job > :after AND job <= :up_to GROUP BY client
 
 -- name: count_finished
 -- It sums up the next portion of the finished jobs, from the index alone. Only the roots without a pending callback count.
 SELECT outcome, client, count(*) AS row_count, max(finished_at) AS latest, min(finished_at) FILTER (WHERE is_root) AS oldest,
   count(*) FILTER (WHERE is_root AND is_counted) AS job_count, sum(content_size) FILTER (WHERE is_root AND is_counted) AS bytes
 FROM (
-  SELECT outcome, client, finished_at, content_size, content_size <= ? OR finished_at < ? AS is_counted,
-    parent IS NULL AND id NOT IN (SELECT job FROM callbacks WHERE next_attempt_at IS NOT NULL) AS is_root
-  FROM jobs WHERE outcome IS NOT NULL AND (outcome, client, finished_at) > (?, ?, ?) ORDER BY outcome, client, finished_at LIMIT ?) portion
+  SELECT outcome, client, finished_at, content_size, content_size <= :max_small_size OR finished_at < :spared_since AS is_counted,
+    parent IS NULL AND id NOT IN (SELECT job FROM ${schema}.callbacks WHERE next_attempt_at IS NOT NULL) AS is_root
+  FROM ${schema}.jobs WHERE outcome IS NOT NULL AND (outcome, client, finished_at) > (:last_outcome, :last_client, :last_finished_at)
+  ORDER BY outcome, client, finished_at LIMIT :limit) portion
 GROUP BY outcome, client ORDER BY outcome, client
 
 -- name: highest_id
-SELECT id FROM jobs ORDER BY id DESC LIMIT 1
+SELECT id FROM ${schema}.jobs ORDER BY id DESC LIMIT 1
 
 -- Deleting -------------------------------------------------------------------------------------------------------------
 
 -- name: not_needed_by_retry
-CASE WHEN retried_by IS NULL THEN TRUE ELSE (SELECT reusable FROM fan_outs WHERE job = jobs.id) IS NULL
-  OR (SELECT 1 FROM jobs retry WHERE retry.id = jobs.retried_by AND retry.finished_at IS NULL) IS NULL END
+CASE WHEN retried_by IS NULL THEN TRUE ELSE (SELECT reusable FROM ${schema}.fan_outs WHERE job = jobs.id) IS NULL
+  OR (SELECT 1 FROM ${schema}.jobs retry WHERE retry.id = jobs.retried_by AND retry.finished_at IS NULL) IS NULL END
 
 -- name: deletable_jobs
-SELECT id FROM jobs WHERE id ${anyOf} AND finished_at IS NOT NULL AND parent IS NULL AND ${not_needed_by_retry}
-  AND (SELECT 1 FROM jobs successor WHERE successor.payload_from = jobs.id AND successor.outcome IS NULL LIMIT 1) IS NULL
+SELECT id FROM ${schema}.jobs WHERE id ${anyOf :ids} AND finished_at IS NOT NULL AND parent IS NULL AND ${not_needed_by_retry}
+  AND (SELECT 1 FROM ${schema}.jobs successor WHERE successor.payload_from = jobs.id AND successor.outcome IS NULL LIMIT 1) IS NULL
+
+-- name: oldest_finished
+-- A large job that has just ended, and a job with a pending callback, are neither deleted nor counted.
+SELECT id, content_size, finished_at FROM ${schema}.jobs
+WHERE outcome IS NOT NULL AND outcome = :outcome AND client = :client AND finished_at >= :oldest AND finished_at < :before
+  AND awaited IS NULL AND parent IS NULL AND ${not_needed_by_retry} AND (content_size <= :max_small_size OR finished_at < :spared_since)
+  AND id NOT IN (SELECT job FROM ${schema}.callbacks WHERE next_attempt_at IS NOT NULL)
+ORDER BY finished_at LIMIT :limit
+
+-- name: spared_bytes
+SELECT coalesce(sum(content_size), 0) FROM ${schema}.jobs WHERE outcome IN ('SUCCEEDED', 'FAILED', 'REFUSED', 'CANCELLED', 'EXPIRED')
+  AND client = :client AND finished_at >= :spared_since AND content_size > :max_small_size AND parent IS NULL
 
 -- name: next_payloads
 -- The oldest successes that still have a large payload. The condition is that of the index jobs_with_payload.
-SELECT id, client, payload_size FROM jobs WHERE outcome = 'SUCCEEDED' AND payload_size > 4096 AND parent IS NULL
-  AND (content_size <= ? OR finished_at < ?) ORDER BY finished_at LIMIT ? ${skipLocked}
+SELECT id, client, payload_size FROM ${schema}.jobs WHERE outcome = 'SUCCEEDED' AND payload_size > 4096 AND parent IS NULL
+  AND (content_size <= :max_small_size OR finished_at < :spared_since) ORDER BY finished_at LIMIT :limit ${skipLocked}
 
 -- name: drop_payloads
-UPDATE submissions SET payload_type = NULL, payload_whole_size = NULL, payload = ? WHERE job ${anyOf}
+UPDATE ${schema}.submissions SET payload_type = NULL, payload_whole_size = NULL, payload = :payload WHERE job ${anyOf :jobs}
 
 -- name: discount_payloads
-UPDATE jobs SET content_size = content_size - payload_size, payload_size = 0 WHERE id ${anyOf}
+UPDATE ${schema}.jobs SET content_size = content_size - payload_size, payload_size = 0 WHERE id ${anyOf :ids}
 
 -- name: keep_keys
-WITH next AS MATERIALIZED (SELECT name FROM job_keys WHERE job ${anyOf} AND outcome IS NULL LIMIT ?)
-UPDATE job_keys SET (outcome, finished_at) = (SELECT outcome, finished_at FROM jobs WHERE id = job)
+WITH next AS MATERIALIZED (SELECT name FROM ${schema}.job_keys WHERE job ${anyOf :jobs} AND outcome IS NULL LIMIT :limit)
+UPDATE ${schema}.job_keys SET (outcome, finished_at) = (SELECT outcome, finished_at FROM ${schema}.jobs WHERE id = job)
 WHERE name ${in SELECT name FROM next}
 
 -- name: keep_outcomes_of_schedules
-UPDATE schedules SET last_outcome = (SELECT outcome FROM jobs WHERE id = last_job) WHERE last_job ${anyOf} AND last_outcome IS NULL
+UPDATE ${schema}.schedules SET last_outcome = (SELECT outcome FROM ${schema}.jobs WHERE id = last_job)
+WHERE last_job ${anyOf :jobs} AND last_outcome IS NULL
 
 -- name: delete_jobs
 -- A successor sets awaited in its own transaction, so either that fails, or its predecessor stays until it has heard.
-DELETE FROM jobs WHERE id ${anyOf} AND awaited IS NULL RETURNING id
+DELETE FROM ${schema}.jobs WHERE id ${anyOf :ids} AND awaited IS NULL RETURNING id
+
+-- name: has_old_keys
+SELECT 1 FROM ${schema}.job_keys WHERE outcome IS NOT NULL AND client = :client AND submitted_at < :before ORDER BY submitted_at LIMIT 1
 
 -- name: delete_old_keys
 WITH old_keys AS MATERIALIZED (
-  SELECT name FROM job_keys WHERE outcome IS NOT NULL AND client = ? AND submitted_at < ? ORDER BY submitted_at LIMIT ?)
-DELETE FROM job_keys WHERE name ${in SELECT name FROM old_keys}
+  SELECT name FROM ${schema}.job_keys WHERE outcome IS NOT NULL AND client = :client AND submitted_at < :before
+  ORDER BY submitted_at LIMIT :limit)
+DELETE FROM ${schema}.job_keys WHERE name ${in SELECT name FROM old_keys}

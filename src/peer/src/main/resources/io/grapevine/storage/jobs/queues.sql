@@ -2,49 +2,50 @@
 
 -- name: select_rules
 SELECT type, paused, changed_at, rate_jobs, rate_per, reward, attempt_timeout, max_attempts, backoff_initial, backoff_max,
-  (SELECT sum(starts) FROM queue_starts WHERE type = queues.type AND at > ? - rate_per) AS used,
-  (SELECT min(at) FROM queue_starts WHERE type = queues.type AND at > ? - rate_per) AS oldest
-FROM queues
+  (SELECT sum(starts) FROM ${schema}.queue_starts WHERE type = queues.type AND at > :now - rate_per) AS used,
+  (SELECT min(at) FROM ${schema}.queue_starts WHERE type = queues.type AND at > :now - rate_per) AS oldest
+FROM ${schema}.queues
 
 -- name: select_rules_of_type
-${select_rules} WHERE type = ?
+${select_rules} WHERE type = :type
 
 -- name: is_unrestricted
-SELECT 1 WHERE NOT EXISTS (SELECT 1 FROM queues WHERE type = ? AND (paused = 1 OR rate_jobs IS NOT NULL))
+SELECT 1 WHERE NOT EXISTS (SELECT 1 FROM ${schema}.queues WHERE type = :type AND (paused = 1 OR rate_jobs IS NOT NULL))
 
 -- name: lock_rates
 -- One transaction has the awards of several types. It locks all of them in order, so that requesters cannot deadlock.
-SELECT 1 FROM queues WHERE rate_jobs IS NOT NULL ORDER BY type ${forUpdate}
+SELECT 1 FROM ${schema}.queues WHERE rate_jobs IS NOT NULL ORDER BY type ${forUpdate}
 
 -- name: count_starts
-INSERT INTO queue_starts AS bucket (type, at, starts) VALUES (?, ?, ?)
+INSERT INTO ${schema}.queue_starts AS bucket (type, at, starts) VALUES (:type, :at, :starts)
 ON CONFLICT (type, at) DO UPDATE SET starts = bucket.starts + excluded.starts
 
 -- name: forget_starts
-DELETE FROM queue_starts WHERE type = ? AND at <= ?
+DELETE FROM ${schema}.queue_starts WHERE type = :type AND at <= :up_to
 
 -- name: insert_queue
-INSERT INTO queues (type) VALUES (?) ON CONFLICT DO NOTHING
+INSERT INTO ${schema}.queues (type) VALUES (:type) ON CONFLICT DO NOTHING
 
 -- name: set_paused
-UPDATE queues SET paused = ?, changed_at = ? WHERE type = ? AND paused <> ?
+UPDATE ${schema}.queues SET paused = :paused, changed_at = :changed_at WHERE type = :type AND paused <> :paused
 
 -- name: close_bucket
 -- The open bucket of a long period would otherwise count against a shorter one until its end.
-UPDATE queue_starts SET at = ?
-WHERE type = ? AND at > ? AND at = (SELECT max(at) FROM queue_starts latest WHERE latest.type = queue_starts.type)
+UPDATE ${schema}.queue_starts SET at = :now
+WHERE type = :type AND at > :now AND at = (SELECT max(at) FROM ${schema}.queue_starts latest WHERE latest.type = queue_starts.type)
 
 -- name: set_reward
-UPDATE queues SET reward = ? WHERE type = ?
+UPDATE ${schema}.queues SET reward = :reward WHERE type = :type
 
 -- name: set_defaults
-UPDATE queues SET attempt_timeout = ?, max_attempts = ?, backoff_initial = ?, backoff_max = ? WHERE type = ?
+UPDATE ${schema}.queues SET attempt_timeout = :attempt_timeout, max_attempts = :max_attempts, backoff_initial = :backoff_initial,
+  backoff_max = :backoff_max WHERE type = :type
 
 -- name: rewards_by_worker
-SELECT worker AS peer, sum(reward) AS total FROM rewards GROUP BY worker
+SELECT worker AS peer, sum(reward) AS total FROM ${schema}.rewards GROUP BY worker
 
 -- name: rewards_by_requester
-SELECT requester AS peer, sum(reward) AS total FROM rewards GROUP BY requester
+SELECT requester AS peer, sum(reward) AS total FROM ${schema}.rewards GROUP BY requester
 
 -- name: set_rate
-UPDATE queues SET rate_jobs = ?, rate_per = ? WHERE type = ?
+UPDATE ${schema}.queues SET rate_jobs = :rate_jobs, rate_per = :rate_per WHERE type = :type

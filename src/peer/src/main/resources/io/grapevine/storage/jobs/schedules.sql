@@ -10,52 +10,54 @@ version <= ${version}
 
 -- name: select
 SELECT name, client, origin, paused, next_run_at, planned_at, last_job, skipped, skipped_at, skip_reason, cron, zone, template, payload,
-  coalesce((SELECT coalesce(outcome, status) FROM jobs WHERE id = last_job), last_outcome) AS last_status
-FROM schedules WHERE ${readable}
+  coalesce((SELECT coalesce(outcome, status) FROM ${schema}.jobs WHERE id = last_job), last_outcome) AS last_status
+FROM ${schema}.schedules WHERE ${readable}
 
 -- name: find
-${select} AND name = ? AND client = ?
+${select} AND name = :name AND client = :client
 
 -- name: list
-${select} AND ? IN ('', client) AND (name, client) > (?, ?) ORDER BY name, client LIMIT ?
+${select} AND :client IN ('', client) AND (name, client) > (:after_name, :after_client) ORDER BY name, client LIMIT :limit
 
 -- name: due
-${select} AND paused = 0 AND (next_run_at <= ? OR planned_at > ?) ORDER BY next_run_at LIMIT 100
+${select} AND paused = 0 AND (next_run_at <= :now OR planned_at > :planned_after) ORDER BY next_run_at LIMIT 100
 
 -- name: count
-SELECT count(*) FROM schedules WHERE ? IN ('', client)
+SELECT count(*) FROM ${schema}.schedules WHERE :client IN ('', client)
 
 -- name: outlook
 SELECT min(next_run_at) AS next_run_at, count(CASE WHEN skipped_in_row > 1 THEN 1 END) AS skipping
-FROM schedules WHERE paused = 0 AND ${readable}
+FROM ${schema}.schedules WHERE paused = 0 AND ${readable}
 
 -- name: put
-INSERT INTO schedules AS kept (name, client, origin, paused, version, cron, zone, template, payload, next_run_at, planned_at)
-VALUES (?, ?, ?, 0, ${version}, ?, ?, ?, ?, ?, ?)
+INSERT INTO ${schema}.schedules AS kept (name, client, origin, paused, version, cron, zone, template, payload, next_run_at, planned_at)
+VALUES (:name, :client, :origin, 0, ${version}, :cron, :zone, :template, :payload, :next_run_at, :planned_at)
 ON CONFLICT (name, client) DO UPDATE SET origin = excluded.origin, cron = excluded.cron, zone = excluded.zone,
   version = excluded.version, template = excluded.template, payload = excluded.payload, planned_at = excluded.planned_at,
-  next_run_at = CASE WHEN ? = 1 THEN kept.next_run_at ELSE excluded.next_run_at END
+  next_run_at = CASE WHEN :keeps_tick = 1 THEN kept.next_run_at ELSE excluded.next_run_at END
 
 -- name: set_paused
-UPDATE schedules SET paused = ?, next_run_at = ?, skipped_in_row = 0 WHERE name = ? AND client = ? AND paused <> ?
+UPDATE ${schema}.schedules SET paused = :paused, next_run_at = :next_run_at, skipped_in_row = 0
+WHERE name = :name AND client = :client AND paused <> :paused
 
 -- name: cancel_waiting_job
-UPDATE jobs SET cancellation = 'its schedule was changed before it started'
-WHERE id = (SELECT last_job FROM schedules WHERE name = ? AND client = ?) AND coalesce(outcome, worker, cancellation) IS NULL
+UPDATE ${schema}.jobs SET cancellation = 'its schedule was changed before it started'
+WHERE id = (SELECT last_job FROM ${schema}.schedules WHERE name = :name AND client = :client)
+  AND coalesce(outcome, worker, cancellation) IS NULL
 
 -- name: advance
 -- It finds no row if the schedule has been changed since it was read, or another requester has taken the tick.
-UPDATE schedules SET next_run_at = ?, planned_at = ?
-WHERE name = ? AND client = ? AND paused = 0 AND next_run_at = ? AND planned_at = ?
+UPDATE ${schema}.schedules SET next_run_at = :next_run_at, planned_at = :now
+WHERE name = :name AND client = :client AND paused = 0 AND next_run_at = :old_next_run_at AND planned_at = :old_planned_at
 
 -- name: record_job
 -- It finds no row if another job has been made since the schedule was read.
-UPDATE schedules SET last_job = ?, last_outcome = NULL, skipped_in_row = 0
-WHERE name = ? AND client = ? AND (last_job IS NULL OR last_job IN (?, ?))
+UPDATE ${schema}.schedules SET last_job = :job, last_outcome = NULL, skipped_in_row = 0
+WHERE name = :name AND client = :client AND (last_job IS NULL OR last_job IN (:last_job, :job))
 
 -- name: record_skip
-UPDATE schedules SET skipped = skipped + ?, skipped_in_row = skipped_in_row + 1, skipped_at = ?, skip_reason = ?
-WHERE name = ? AND client = ?
+UPDATE ${schema}.schedules SET skipped = skipped + :count, skipped_in_row = skipped_in_row + 1, skipped_at = :now, skip_reason = :reason
+WHERE name = :name AND client = :client
 
 -- name: delete
-DELETE FROM schedules WHERE name = ? AND client = ?
+DELETE FROM ${schema}.schedules WHERE name = :name AND client = :client

@@ -1,10 +1,10 @@
 -- The statements of parents and their children. The head of jobs.sql explains the form of this file.
 
 -- name: is_mine
-(requester = ? OR (SELECT 1 FROM owners WHERE peer = requester AND fenced = 0 AND lease_until > ?) IS NULL)
+(requester = :self OR (SELECT 1 FROM ${schema}.owners WHERE peer = requester AND fenced = 0 AND lease_until > :now_millis) IS NULL)
 
 -- name: uncounted_parents
-SELECT parent FROM jobs WHERE parent IS NOT NULL AND counted IS NULL AND outcome IS NOT NULL
+SELECT parent FROM ${schema}.jobs WHERE parent IS NOT NULL AND counted IS NULL AND outcome IS NOT NULL
 
 -- name: due_parents
 -- A parent has a step to take when its time has come, when a child has ended, or when it was cancelled.
@@ -12,107 +12,112 @@ SELECT parent FROM jobs WHERE parent IS NOT NULL AND counted IS NULL AND outcome
 WITH RECURSIVE uncounted AS (
   SELECT (${uncounted_parents} ORDER BY parent LIMIT 1) AS parent
   UNION ALL SELECT (${uncounted_parents} AND parent > uncounted.parent ORDER BY parent LIMIT 1) FROM uncounted WHERE parent IS NOT NULL)
-SELECT job FROM (SELECT job FROM fan_outs WHERE wake_at <= ? AND ${is_mine} ORDER BY wake_at LIMIT 100) timed
+SELECT job FROM (SELECT job FROM ${schema}.fan_outs WHERE wake_at <= :now AND ${is_mine} ORDER BY wake_at LIMIT 100) timed
 UNION ALL SELECT parent FROM (
-  SELECT parent FROM uncounted WHERE (SELECT ${is_mine} FROM fan_outs WHERE job = parent) LIMIT 100) ended
+  SELECT parent FROM uncounted WHERE (SELECT ${is_mine} FROM ${schema}.fan_outs WHERE job = parent) LIMIT 100) ended
 UNION ALL SELECT id FROM (
-  SELECT id FROM jobs WHERE cancellation IS NOT NULL AND coalesce(waits_for, '') = 'CHILDREN'
-    AND (SELECT stopping = 0 AND ${is_mine} FROM fan_outs WHERE job = id) ORDER BY submitted_at LIMIT 100) cancelled
+  SELECT id FROM ${schema}.jobs WHERE cancellation IS NOT NULL AND coalesce(waits_for, '') = 'CHILDREN'
+    AND (SELECT stopping = 0 AND ${is_mine} FROM ${schema}.fan_outs WHERE job = id) ORDER BY submitted_at LIMIT 100) cancelled
 
 -- name: load_parent
 SELECT root, depth, fan_outs.version AS version, state, fan_outs.requester AS requester, obstacle,
   id IS NULL AS is_deleted, waits_for = 'CHILDREN' AS is_waiting, cancellation, expires_at
-FROM fan_outs LEFT JOIN jobs ON id = job WHERE job = ?
+FROM ${schema}.fan_outs LEFT JOIN ${schema}.jobs ON id = job WHERE job = :job
 
 -- name: save_parent
-UPDATE fan_outs SET version = version + 1, wake_at = ?, stopping = ?, reusable = ?, state = ?, obstacle = NULL
-WHERE job = ? AND version = ?
+UPDATE ${schema}.fan_outs SET version = version + 1, wake_at = :wake_at, stopping = :stopping, reusable = :reusable, state = :state,
+  obstacle = NULL
+WHERE job = :job AND version = :version
 
 -- name: take_over_parent
-UPDATE fan_outs SET version = version + 1, requester = ? WHERE job = ? AND version = ? AND ${is_mine}
+UPDATE ${schema}.fan_outs SET version = version + 1, requester = :self WHERE job = :job AND version = :version AND ${is_mine}
 
 -- name: block_parent
 -- It leaves the version alone, because another requester may have taken the parent over.
-UPDATE fan_outs SET wake_at = ?, obstacle = ? WHERE job = ? AND wake_at IS NOT NULL
+UPDATE ${schema}.fan_outs SET wake_at = :wake_at, obstacle = :obstacle WHERE job = :job AND wake_at IS NOT NULL
 
 -- name: obstacle_of
-SELECT obstacle FROM fan_outs WHERE job = ? AND obstacle IS NOT NULL
+SELECT obstacle FROM ${schema}.fan_outs WHERE job = :job AND obstacle IS NOT NULL
 
 -- name: grow_tree
-UPDATE fan_outs SET tree_jobs = tree_jobs + ?, tree_bytes = tree_bytes + ? WHERE job = ? AND tree_jobs <= ? AND tree_bytes <= ?
+UPDATE ${schema}.fan_outs SET tree_jobs = tree_jobs + :jobs, tree_bytes = tree_bytes + :bytes
+WHERE job = :root AND tree_jobs <= :max_jobs_before AND tree_bytes <= :max_bytes_before
 
 -- name: claim_parent
-UPDATE jobs SET owner = ?, waits_for = NULL WHERE id = ?
+UPDATE ${schema}.jobs SET owner = :owner, waits_for = NULL WHERE id = :id
 
 -- name: add_size
-UPDATE jobs SET content_size = content_size + ? WHERE id = ?
+UPDATE ${schema}.jobs SET content_size = content_size + :bytes WHERE id = :id
 
 -- name: insert_child
-INSERT INTO children (parent, place, job)
+INSERT INTO ${schema}.children (parent, place, job)
 SELECT * FROM ${rows parent bytea, place integer, job bytea}
 
 -- name: adopt_child
-UPDATE jobs SET parent = given.parent, counted = NULL FROM ${rows id bytea, parent bytea} WHERE jobs.id ${equals given.id}
+UPDATE ${schema}.jobs SET parent = given.parent, counted = NULL FROM ${rows id bytea, parent bytea} WHERE jobs.id ${equals given.id}
 
 -- name: is_reusable
-SELECT job FROM fan_outs WHERE job = ? AND reusable = 1
+SELECT job FROM ${schema}.fan_outs WHERE job = :job AND reusable = 1
 
 -- name: children_between
-SELECT job FROM children WHERE parent = ? AND place > ? AND place <= ? ORDER BY place
+SELECT job FROM ${schema}.children WHERE parent = :parent AND place > :after AND place <= :up_to ORDER BY place
 
 -- name: uncounted_children
 WITH next AS MATERIALIZED (
-  SELECT id, parent, outcome, content_size, type, code_version FROM jobs WHERE parent = ? AND counted IS NULL AND outcome IS NOT NULL LIMIT ?)
-SELECT id, outcome, content_size, type, code_version, (SELECT place FROM children WHERE parent = next.parent AND job = id) AS place
+  SELECT id, parent, outcome, content_size, type, code_version FROM ${schema}.jobs
+  WHERE parent = :parent AND counted IS NULL AND outcome IS NOT NULL LIMIT :limit)
+SELECT id, outcome, content_size, type, code_version,
+  (SELECT place FROM ${schema}.children WHERE parent = next.parent AND job = id) AS place
 FROM next ORDER BY place
 
 -- name: mark_counted
-UPDATE jobs SET counted = 1 FROM ${rows id bytea} WHERE jobs.id ${equals given.id}
+UPDATE ${schema}.jobs SET counted = 1 FROM ${rows id bytea} WHERE jobs.id ${equals given.id}
 
 -- name: mark_ended
-UPDATE children SET ended = given.ended FROM ${rows parent bytea, place integer, ended integer}
+UPDATE ${schema}.children SET ended = given.ended FROM ${rows parent bytea, place integer, ended integer}
 WHERE children.parent ${equals given.parent} AND children.place ${equals given.place}
 
 -- name: select_ended
 -- Only a small result comes with its row, so that a page of them fits into memory.
 SELECT result_type, result_digest, CASE WHEN length(result) <= 4096 THEN result END AS result, result_whole_size,
   job, place, ended, outcome = 'SUCCEEDED' AS succeeded
-FROM children LEFT JOIN jobs ON id ${equals children.job} WHERE children.parent = ?
+FROM ${schema}.children LEFT JOIN ${schema}.jobs ON id ${equals children.job} WHERE children.parent = :parent
 
 -- name: ended_by_sequence
-${select_ended} AND ended > ? AND ended <= ? ORDER BY ended
+${select_ended} AND ended > :after AND ended <= :up_to ORDER BY ended
 
 -- name: ended_by_place
-${select_ended} AND place > ? AND place <= ? AND ended + 0 > 0 ORDER BY place
+${select_ended} AND place > :after AND place <= :up_to AND ended + 0 > 0 ORDER BY place
 
 -- name: part_of
 -- The row has the present parent, which after a retry is not the one in the submission.
 SELECT place, payload_type, payload_digest, payload_whole_size, CASE WHEN payload_whole_size IS NOT NULL THEN payload END AS payload
-FROM children CROSS JOIN submissions
-WHERE parent = (SELECT parent FROM jobs WHERE id = ?) AND children.job = ? AND submissions.job ${equals children.job}
+FROM ${schema}.children CROSS JOIN ${schema}.submissions
+WHERE parent = (SELECT parent FROM ${schema}.jobs WHERE id = :job) AND children.job = :job AND submissions.job ${equals children.job}
 
 -- name: sequence_of
-SELECT ended FROM children WHERE parent = ? AND place = ? AND ended + 0 > 0
+SELECT ended FROM ${schema}.children WHERE parent = :parent AND place = :place AND ended + 0 > 0
 
 -- name: first_unfinished
 -- The inner query needs only the index children_by_end. Otherwise SQLite would walk past all children that have ended.
-SELECT (SELECT job FROM children WHERE parent = head.parent AND place = head.place)
-FROM (SELECT parent, place FROM children WHERE parent = ? AND ended = 0 ORDER BY ended, place LIMIT 1) head
+SELECT (SELECT job FROM ${schema}.children WHERE parent = head.parent AND place = head.place)
+FROM (SELECT parent, place FROM ${schema}.children WHERE parent = :parent AND ended = 0 ORDER BY ended, place LIMIT 1) head
 
 -- name: count_children
 -- Only claimed jobs can be running, and those are few.
 SELECT state,
-  (SELECT count(*) FROM jobs WHERE outcome IS NULL AND owner > '' AND parent = job AND status IN ('DIALING', 'RUNNING')) AS running
-FROM fan_outs WHERE job = ?
+  (SELECT count(*) FROM ${schema}.jobs
+    WHERE outcome IS NULL AND owner > '' AND parent = job AND status IN ('DIALING', 'RUNNING')) AS running
+FROM ${schema}.fan_outs WHERE job = :job
 
 -- name: next_to_delete
 -- A child that a retry has adopted belongs to that retry.
-SELECT job, (SELECT jobs.parent FROM jobs WHERE id = job) = children.parent AS is_own
-FROM children WHERE parent = ? ORDER BY place LIMIT ?
+SELECT job, (SELECT jobs.parent FROM ${schema}.jobs WHERE id = job) = children.parent AS is_own
+FROM ${schema}.children WHERE parent = :parent ORDER BY place LIMIT :limit
 
 -- name: delete_children
-DELETE FROM children WHERE parent = ? AND job ${anyOf}
-  AND place <= (SELECT max(place) FROM (SELECT place FROM children WHERE parent = ? ORDER BY place LIMIT ?) portion)
+DELETE FROM ${schema}.children WHERE parent = :parent AND job ${anyOf :jobs}
+  AND place <= (SELECT max(place) FROM (SELECT place FROM ${schema}.children WHERE parent = :parent ORDER BY place LIMIT :limit) portion)
 
 -- name: delete_fan_out
-DELETE FROM fan_outs WHERE job = ?
+DELETE FROM ${schema}.fan_outs WHERE job = :job

@@ -10,80 +10,86 @@ complete = 1 AND kept_until >= 0
 
 -- name: lock_present
 -- This lock conflicts only with a deletion. A row whose time another writer is setting is skipped, so no two can deadlock.
-WITH present AS MATERIALIZED (SELECT id, digest, in_bucket FROM blobs WHERE digest ${anyOf} AND ${usable} FOR KEY SHARE),
-free AS MATERIALIZED (SELECT id FROM blobs WHERE id ${in SELECT id FROM present} AND ${usable} FOR NO KEY UPDATE SKIP LOCKED)
+WITH present AS MATERIALIZED (SELECT id, digest, in_bucket FROM ${schema}.blobs WHERE digest ${anyOf :digests} AND ${usable} FOR KEY SHARE),
+free AS MATERIALIZED (SELECT id FROM ${schema}.blobs WHERE id ${in SELECT id FROM present} AND ${usable} FOR NO KEY UPDATE SKIP LOCKED)
 
 -- name: protect
-${lock_present}, changed AS (UPDATE blobs SET kept_until = ${in_an_hour} WHERE id ${in SELECT id FROM free})
+${lock_present}, changed AS (UPDATE ${schema}.blobs SET kept_until = ${in_an_hour} WHERE id ${in SELECT id FROM free})
 SELECT digest, in_bucket FROM present
 
 -- name: insert_copy
-INSERT INTO blobs (id, digest, size, complete, in_bucket, kept_until) VALUES (?, ?, ?, ?, ?, 1) ON CONFLICT DO NOTHING
+INSERT INTO ${schema}.blobs (id, digest, size, complete, in_bucket, kept_until) VALUES (:id, :digest, :size, :complete, :in_bucket, 1)
+ON CONFLICT DO NOTHING
 
 -- name: insert_part
-INSERT INTO blob_parts (copy_id, place, checksum, part) VALUES (?, ?, ?, ?) ON CONFLICT DO NOTHING
+INSERT INTO ${schema}.blob_parts (copy_id, place, checksum, part) VALUES (:copy_id, :place, :checksum, :part) ON CONFLICT DO NOTHING
 
 -- name: extend_copy
-UPDATE blobs SET complete = ?, kept_until = ${in_an_hour} WHERE id = ? AND kept_until >= 0
+UPDATE ${schema}.blobs SET complete = :complete, kept_until = ${in_an_hour} WHERE id = :id AND kept_until >= 0
 
 -- name: require
 -- From now on the row of the job protects the blob.
-${lock_present}, changed AS (UPDATE blobs SET kept_until = 1 WHERE id ${in SELECT id FROM free} AND kept_until > 1)
+${lock_present}, changed AS (UPDATE ${schema}.blobs SET kept_until = 1 WHERE id ${in SELECT id FROM free} AND kept_until > 1)
 SELECT digest, in_bucket FROM present
 
 -- name: protect_alone
 -- SQLite has one writer, and so needs no locks.
-UPDATE blobs SET kept_until = ${in_an_hour} WHERE digest ${anyOf} AND ${usable} RETURNING digest, in_bucket
+UPDATE ${schema}.blobs SET kept_until = ${in_an_hour} WHERE digest ${anyOf :digests} AND ${usable} RETURNING digest, in_bucket
 
 -- name: require_alone
-UPDATE blobs SET kept_until = CASE WHEN kept_until = 0 THEN 0 ELSE 1 END WHERE digest ${anyOf} AND ${usable} RETURNING digest, in_bucket
+UPDATE ${schema}.blobs SET kept_until = CASE WHEN kept_until = 0 THEN 0 ELSE 1 END WHERE digest ${anyOf :digests} AND ${usable}
+RETURNING digest, in_bucket
 
 -- name: find_copies
-SELECT id, size, in_bucket FROM blobs WHERE digest = ? AND size = ? AND ${usable}
+SELECT id, size, in_bucket FROM ${schema}.blobs WHERE digest = :digest AND size = :size AND ${usable}
 
 -- name: read_part
 SELECT id, in_bucket, checksum, part FROM (
-  SELECT id, in_bucket FROM blobs WHERE digest = ? AND size = ? AND complete > 0 AND kept_until >= 0 AND NOT id ${anyOf}
+  SELECT id, in_bucket FROM ${schema}.blobs
+  WHERE digest = :digest AND size = :size AND complete > 0 AND kept_until >= 0 AND NOT id ${anyOf :except}
   ORDER BY complete, in_bucket, id LIMIT 1) found
-LEFT JOIN blob_parts ON copy_id = id AND place = ?
+LEFT JOIN ${schema}.blob_parts ON copy_id = id AND place = :place
 
 -- name: unused
 (kept_until < 0 OR (kept_until < ${nowMillis} AND (complete = 0
-  OR (SELECT 1 FROM file_uses WHERE digest = blobs.digest LIMIT 1) IS NULL
-  OR (SELECT 1 FROM blobs other WHERE digest = blobs.digest AND (complete, in_bucket, id) < (blobs.complete, blobs.in_bucket, blobs.id)
+  OR (SELECT 1 FROM ${schema}.file_uses WHERE digest = blobs.digest LIMIT 1) IS NULL
+  OR (SELECT 1 FROM ${schema}.blobs other
+    WHERE digest = blobs.digest AND (complete, in_bucket, id) < (blobs.complete, blobs.in_bucket, blobs.id)
     AND ${usable} LIMIT 1) IS NOT NULL)))
 
 -- name: make_due
-UPDATE blobs SET kept_until = 1 WHERE digest ${anyOf} AND kept_until = 0
+UPDATE ${schema}.blobs SET kept_until = 1 WHERE digest ${anyOf :digests} AND kept_until = 0
 
 -- name: due_blobs
-SELECT digest FROM blobs WHERE kept_until <> 0 AND kept_until < ? ORDER BY kept_until DESC LIMIT ?
+SELECT digest FROM ${schema}.blobs WHERE kept_until <> 0 AND kept_until < :now_millis ORDER BY kept_until DESC LIMIT :limit
 
 -- name: make_unused_due
 -- A new copy can make an older one needless.
 ${make_due} AND ${unused}
 
 -- name: settle_copies
-UPDATE blobs SET kept_until = 0 WHERE digest ${anyOf} AND kept_until + 0 > 0 AND kept_until + 1000 < ${nowMillis} AND NOT ${unused}
+UPDATE ${schema}.blobs SET kept_until = 0
+WHERE digest ${anyOf :digests} AND kept_until + 0 > 0 AND kept_until + 1000 < ${nowMillis} AND NOT ${unused}
 
 -- name: unused_copies
-SELECT id, size, in_bucket FROM blobs WHERE digest ${anyOf} AND ${unused}
+SELECT id, size, in_bucket FROM ${schema}.blobs WHERE digest ${anyOf :digests} AND ${unused}
 
 -- name: lock_copy
-SELECT 1 FROM blobs WHERE id = ? ${skipLocked}
+SELECT 1 FROM ${schema}.blobs WHERE id = :id ${skipLocked}
 
 -- name: drop_if_unused
-UPDATE blobs SET kept_until = -1 WHERE id = ? AND ${unused}
+UPDATE ${schema}.blobs SET kept_until = -1 WHERE id = :id AND ${unused}
 
 -- name: drop_copy
-UPDATE blobs SET kept_until = -1 WHERE id = ? AND complete = ?
+UPDATE ${schema}.blobs SET kept_until = -1 WHERE id = :id AND complete = :complete
 
 -- name: distrust_copy
 -- An object may only be missing until a restore is over, so its copy stays readable. The next writer makes a new one.
-UPDATE blobs SET complete = 2, kept_until = CASE WHEN kept_until = 0 THEN 1 ELSE kept_until END WHERE id = ? AND complete = ?
+UPDATE ${schema}.blobs SET complete = 2, kept_until = CASE WHEN kept_until = 0 THEN 1 ELSE kept_until END
+WHERE id = :id AND complete = :complete
 
 -- name: delete_parts
-DELETE FROM blob_parts WHERE copy_id = ? AND place < ?
+DELETE FROM ${schema}.blob_parts WHERE copy_id = :copy_id AND place < :end
 
 -- name: delete_copy
-DELETE FROM blobs WHERE id = ?
+DELETE FROM ${schema}.blobs WHERE id = :id

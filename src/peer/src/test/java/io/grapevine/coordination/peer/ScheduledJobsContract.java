@@ -55,6 +55,7 @@ import io.grapevine.storage.jobs.JobStores;
 import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.jobs.StoredJobs;
 import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.TestSql;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Settings;
@@ -603,7 +604,7 @@ abstract class ScheduledJobsContract {
     requester
         .database
         .writer()
-        .submit(rows -> rows.add("UPDATE schedules SET cron = ?", "?"))
+        .submit(rows -> rows.add(TestSql.of(rows, "UPDATE schedules SET cron = ?", "?")))
         .join();
     clock.jump(HOUR);
     assertThat(requester.schedules.tick()).isEqualTo(Duration.ofSeconds(1));
@@ -743,8 +744,10 @@ abstract class ScheduledJobsContract {
                 rows -> {
                   awarded.join();
                   rows.execute(
-                      "INSERT INTO queues (type, paused, changed_at) VALUES ('mail', 1, 0) ON"
-                          + " CONFLICT (type) DO UPDATE SET paused = 1");
+                      TestSql.of(
+                          rows,
+                          "INSERT INTO queues (type, paused, changed_at) VALUES ('mail', 1, 0) ON"
+                              + " CONFLICT (type) DO UPDATE SET paused = 1"));
                 });
     var submitted =
         CompletableFuture.supplyAsync(
@@ -1240,7 +1243,10 @@ abstract class ScheduledJobsContract {
 
     /** Stops without another write, and lets the lease expire at once. */
     void die() {
-      database.writer().submit(rows -> rows.add("UPDATE owners SET lease_until = 0")).join();
+      database
+          .writer()
+          .submit(rows -> rows.add(TestSql.of(rows, "UPDATE owners SET lease_until = 0")))
+          .join();
       database.close();
       stop();
     }

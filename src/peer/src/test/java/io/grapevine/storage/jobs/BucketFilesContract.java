@@ -15,6 +15,7 @@ import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestBucket;
+import io.grapevine.storage.sql.TestSql;
 import io.grapevine.testing.JobSamples;
 import java.io.IOException;
 import java.util.Arrays;
@@ -50,8 +51,7 @@ abstract class BucketFilesContract extends JobFilesContract {
   @Override
   List<Digest> copies() {
     assertThat(objects()).containsExactlyInAnyOrderElementsOf(keysWhere("in_bucket = 1"));
-    return database
-        .reads()
+    return TestSql.reads(database)
         .sql("SELECT digest FROM blobs")
         .query((row, _) -> Columns.digest(row, "digest"))
         .list();
@@ -73,7 +73,9 @@ abstract class BucketFilesContract extends JobFilesContract {
   void expireProtection() {
     database
         .writer()
-        .submit(rows -> rows.add("UPDATE blobs SET kept_until = 1 WHERE kept_until > 0"))
+        .submit(
+            rows ->
+                rows.add(TestSql.of(rows, "UPDATE blobs SET kept_until = 1 WHERE kept_until > 0")))
         .join();
   }
 
@@ -109,7 +111,7 @@ abstract class BucketFilesContract extends JobFilesContract {
     }
     // The first two files have no object, and the largest has two.
     assertThat(objects()).hasSize(9);
-    assertThat(database.reads().sql("SELECT place FROM blob_parts").query().listOfRows())
+    assertThat(TestSql.reads(database).sql("SELECT place FROM blob_parts").query().listOfRows())
         .hasSize(1);
 
     expireProtection();
@@ -280,8 +282,7 @@ abstract class BucketFilesContract extends JobFilesContract {
   }
 
   private List<String> keysWhere(String condition, Object... values) {
-    return database
-        .reads()
+    return TestSql.reads(database)
         .sql("SELECT id FROM blobs WHERE " + condition)
         .params(values)
         .query((row, _) -> "own/" + Columns.digest(row, "id").hex() + ".0")

@@ -130,7 +130,7 @@ class FileRetentionModelTest {
       store.backend.claims.start(new RecordingOwner());
       files = store.backend.tables.files;
       retention = new FileRetention(database, files, CONFIG, this::readClock);
-      ReflectionTestUtils.setField(folder, "disk", (Supplier<DiskRoom>) this::measureDisk);
+      ReflectionTestUtils.setField(folder.quota(), "disk", (Supplier<DiskRoom>) this::measureDisk);
       folder.quota().reclaimBy(this);
     }
 
@@ -260,10 +260,7 @@ class FileRetentionModelTest {
 
     /** Lets a job fail, succeed or split. Returns false if its result has to wait for room. */
     private boolean work(Node job) {
-      database
-          .writer()
-          .call(batch -> new Promotion(batch, store.backend.tables, database.dialect(), now).run())
-          .join();
+      database.writer().call(batch -> new Promotion(batch, store.backend.tables, now).run()).join();
       if (job.inheritsFrom != null) {
         advanceParent(job);
         for (Node earlier : job.inheritsFrom.children) {
@@ -374,7 +371,7 @@ class FileRetentionModelTest {
           .containsAll(named)
           .allMatch(it -> named.contains(it) || folder.isPinned(it), "is used or pinned");
       if (!isRace) {
-        assertThat(files.query("accounts", FileAccounts.Account::of))
+        assertThat(files.query(files.sql("accounts"), FileAccounts.Account::of))
             .containsExactlyInAnyOrderElementsOf(accounts(left).all());
       }
     }
@@ -385,7 +382,7 @@ class FileRetentionModelTest {
       Set<Row> rows =
           database
               .query(
-                  "SELECT job, role, digest FROM file_uses",
+                  database.sql("SELECT job, role, digest FROM ${schema}.file_uses"),
                   (it, _) ->
                       new Row(
                           Columns.job(it, "job"),

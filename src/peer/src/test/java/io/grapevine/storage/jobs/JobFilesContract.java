@@ -34,6 +34,7 @@ import io.grapevine.network.Networks;
 import io.grapevine.network.TestPeer;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.storage.sql.TestSql;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
@@ -114,8 +115,10 @@ abstract class JobFilesContract {
         .submit(
             rows ->
                 rows.add(
-                    "UPDATE blobs SET kept_until = -1 WHERE digest = ?",
-                    (Object) blob.digest().toBytes()))
+                    TestSql.of(
+                        rows,
+                        "UPDATE blobs SET kept_until = -1 WHERE digest = ?",
+                        (Object) blob.digest().toBytes())))
         .join();
   }
 
@@ -613,8 +616,7 @@ abstract class JobFilesContract {
   }
 
   List<JobId> parents(String condition) {
-    return database
-        .reads()
+    return TestSql.reads(database)
         .sql("SELECT job FROM fan_outs WHERE " + condition)
         .query(JobTables::id)
         .list();

@@ -44,6 +44,8 @@ import io.grapevine.network.Networks;
 import io.grapevine.network.TestPeer;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.storage.sql.Sql;
+import io.grapevine.storage.sql.TestSql;
 import io.grapevine.storage.sql.Write;
 import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Runners;
@@ -169,10 +171,10 @@ abstract class JobTreesContract {
   }
 
   /** Runs the query in every transaction of the writer, behind the writes that came meanwhile. */
-  private void keepReading(String query, Set<JobId> found) {
+  private void keepReading(Sql query, Set<JobId> found) {
     Write read =
         batch -> {
-          found.addAll(batch.query(query, JobTables::id, peer.id().toString()));
+          found.addAll(batch.query(query.with("owner", peer.id()), JobTables::id));
           batch.afterRows(_ -> keepReading(query, found));
         };
     var _ = database.writer().submit(read);
@@ -371,8 +373,11 @@ abstract class JobTreesContract {
           .submit(
               batch -> {
                 batch.execute(
-                    "UPDATE fan_outs SET version = version + 1, wake_at = 1 WHERE depth = 1");
-                batch.execute("UPDATE jobs SET expires_at = 1 WHERE parent IS NULL");
+                    TestSql.of(
+                        batch,
+                        "UPDATE fan_outs SET version = version + 1, wake_at = 1 WHERE depth = 1"));
+                batch.execute(
+                    TestSql.of(batch, "UPDATE jobs SET expires_at = 1 WHERE parent IS NULL"));
               })
           .join();
     }
@@ -826,8 +831,7 @@ abstract class JobTreesContract {
   }
 
   int rows(String source) {
-    return database
-        .reads()
+    return TestSql.reads(database)
         .sql("SELECT count(*) FROM " + source)
         .query((row, _) -> row.getInt(1))
         .single();

@@ -53,6 +53,7 @@ record PolledList(String name, String sql, List<Object> values) {
 
     JobTables tables = new JobTables(StoredJobs.SELF, database, InstantSource.system());
     List<PolledList> all = new ArrayList<>();
+    Object reads = ReflectionTestUtils.getField(database, "reads");
     lists.forEach(
         (name, query) -> {
           JdbcTemplate recorder =
@@ -64,9 +65,10 @@ record PolledList(String name, String sql, List<Object> values) {
                   return List.of();
                 }
               };
-          ReflectionTestUtils.setField(tables, "reads", JdbcClient.create(recorder));
+          ReflectionTestUtils.setField(database, "reads", JdbcClient.create(recorder));
           var _ = tables.page(query.build());
         });
+    ReflectionTestUtils.setField(database, "reads", reads);
     return all;
   }
 

@@ -16,6 +16,7 @@ import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.Dialect;
 import io.grapevine.storage.sql.Statements;
 import io.grapevine.storage.sql.TestPostgres;
+import io.grapevine.storage.sql.TestSql;
 import io.grapevine.testing.JobSamples;
 import java.io.IOException;
 import java.time.Duration;
@@ -172,10 +173,11 @@ class PostgresBacklogTest {
   void readStatements() throws IOException {
     for (String file :
         List.of("jobs.sql", "trees.sql", "files.sql", "/io/grapevine/storage/sql/blobs.sql")) {
-      Statements all = new Statements(JobTables.class, file, Dialect.POSTGRESQL);
+      Statements all = TestSql.statements(file, Dialect.POSTGRESQL);
       for (String name : QueryPlansTest.names(file)) {
         // Both jobs and copies of blobs are made due.
-        statements.put(statements.containsKey(name) ? name + "_copies" : name, all.get(name));
+        statements.put(
+            statements.containsKey(name) ? name + "_copies" : name, all.get(name).text());
       }
     }
   }

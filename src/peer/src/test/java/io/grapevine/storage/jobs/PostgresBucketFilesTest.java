@@ -3,6 +3,7 @@ package io.grapevine.storage.jobs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.storage.sql.TestPostgres;
+import io.grapevine.storage.sql.TestSql;
 import io.grapevine.testing.JobSamples;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -26,7 +27,11 @@ class PostgresBucketFilesTest extends BucketFilesContract {
     }
 
     assertThat(retain()).containsExactly("a");
-    assertThat(database.reads().sql("SELECT in_bucket FROM blobs").query(Integer.class).single())
+    assertThat(
+            TestSql.reads(database)
+                .sql("SELECT in_bucket FROM blobs")
+                .query(Integer.class)
+                .single())
         .isZero();
     assertThat(read(store.payload(JobSamples.job(1)).orElseThrow())).isEqualTo("a");
   }

@@ -8,6 +8,7 @@ import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Digest;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.TestPostgres;
+import io.grapevine.storage.sql.TestSql;
 import io.grapevine.testing.JobSamples;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -28,14 +29,12 @@ class PostgresJobFilesTest extends JobFilesContract {
   @Override
   List<Digest> copies() {
     assertThat(
-            database
-                .reads()
+            TestSql.reads(database)
                 .sql("SELECT place FROM blob_parts WHERE copy_id NOT IN (SELECT id FROM blobs)")
                 .query()
                 .listOfRows())
         .isEmpty();
-    return database
-        .reads()
+    return TestSql.reads(database)
         .sql("SELECT digest FROM blobs")
         .query((row, _) -> Columns.digest(row, "digest"))
         .list();
@@ -114,8 +113,9 @@ class PostgresJobFilesTest extends JobFilesContract {
   void scanTurnsTheJitOffOnlyForItself() {
     String query = "SELECT source || ' ' || setting FROM pg_settings WHERE name = 'jit'";
 
-    assertThat(database.scan(query, (row, _) -> row.getString(1))).containsExactly("session off");
-    assertThat(database.reads().sql(query).query(String.class).single())
+    assertThat(database.scan(database.sql(query), (row, _) -> row.getString(1)))
+        .containsExactly("session off");
+    assertThat(TestSql.reads(database).sql(query).query(String.class).single())
         .doesNotStartWith("session");
   }
 
@@ -127,6 +127,6 @@ class PostgresJobFilesTest extends JobFilesContract {
   }
 
   private void change(String sql, Object... values) {
-    database.writer().submit(rows -> rows.add(sql, values)).join();
+    database.writer().submit(rows -> rows.add(TestSql.of(rows, sql, values))).join();
   }
 }

@@ -15,6 +15,7 @@ import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.storage.sql.TestPostgres;
+import io.grapevine.storage.sql.TestSql;
 import io.grapevine.storage.sql.Write;
 import io.grapevine.testing.JobSamples;
 import java.sql.Connection;
@@ -96,7 +97,7 @@ class PostgresJobStoreTest extends SqlJobStoreContract {
     Database one = storageOf(reopened()).database();
     JobTables tables = new JobTables(StoredJobs.SELF, one, InstantSource.system());
     var waiters =
-        one.reads()
+        TestSql.reads(one)
             .sql(
                 "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND"
                     + " wait_event_type = 'Lock'")
@@ -139,9 +140,7 @@ class PostgresJobStoreTest extends SqlJobStoreContract {
     store.enqueue(job, null).join();
 
     assertThat(
-            storageOf(store)
-                .database()
-                .reads()
+            TestSql.reads(storageOf(store).database())
                 .sql("SELECT * FROM job_overview WHERE labels ->> 'team' = 'search'")
                 .query()
                 .singleRow())
@@ -166,7 +165,9 @@ class PostgresJobStoreTest extends SqlJobStoreContract {
         .submit(
             rows ->
                 rows.execute(
-                    "ALTER TABLE grapevine.jobs ADD CHECK (history NOT LIKE '%nobody came%')"))
+                    TestSql.of(
+                        rows,
+                        "ALTER TABLE grapevine.jobs ADD CHECK (history NOT LIKE '%nobody came%')")))
         .join();
 
     assertThatThrownBy(() -> store.append(StoredJobs.refused(1), null).join())

@@ -15,6 +15,7 @@ import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestPostgres;
+import io.grapevine.storage.sql.TestSql;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -71,7 +72,7 @@ class PostgresLockedRowsTest {
     assertThat(jobs(READY)).containsExactly(job(1));
     String end =
         "UPDATE jobs SET waits_for = NULL, outcome = 'FAILED', finished_at = 1 WHERE " + READY;
-    database.writer().submit(rows -> rows.execute(end)).join();
+    database.writer().submit(rows -> rows.execute(TestSql.of(rows, end))).join();
     store.enqueue(keyed(4, "b"), null).join();
 
     lock(2);
@@ -145,7 +146,7 @@ class PostgresLockedRowsTest {
         .call(
             rows -> {
               tables.insertArrival(rows, row);
-              return new Promotion(rows, tables, database.dialect(), CLOCK.instant()).run();
+              return new Promotion(rows, tables, CLOCK.instant()).run();
             })
         .join();
     promote();
@@ -173,7 +174,7 @@ class PostgresLockedRowsTest {
   private boolean promote() {
     return database
         .writer()
-        .call(rows -> new Promotion(rows, tables, database.dialect(), CLOCK.instant()).run())
+        .call(rows -> new Promotion(rows, tables, CLOCK.instant()).run())
         .join()
         .hasMore();
   }
@@ -191,8 +192,7 @@ class PostgresLockedRowsTest {
   }
 
   private List<JobId> jobs(String condition) {
-    return database
-        .reads()
+    return TestSql.reads(database)
         .sql("SELECT id FROM jobs WHERE " + condition + " ORDER BY id")
         .query(JobTables::id)
         .list();

@@ -15,6 +15,7 @@ import io.grapevine.job.data.Digest;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestPostgres;
+import io.grapevine.storage.sql.TestSql;
 import io.grapevine.testing.JobSamples;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -78,13 +79,11 @@ class PostgresRoundTripsTest {
         store.enqueueAll(jobs, List.of()).join();
       }
       JobTables tables = new JobTables(SELF, database, CLOCK);
-      database
-          .writer()
-          .call(rows -> new Promotion(rows, tables, database.dialect(), CLOCK.instant()).run())
-          .join();
+      database.writer().call(rows -> new Promotion(rows, tables, CLOCK.instant()).run()).join();
 
       assertThat(statements).hasValueBetween(1, 30);
-      var ready = database.reads().sql("SELECT count(*) FROM jobs WHERE waits_for = 'WORKER'");
+      var ready =
+          TestSql.reads(database).sql("SELECT count(*) FROM jobs WHERE waits_for = 'WORKER'");
       assertThat(ready.query(Integer.class).single()).isEqualTo(JOBS);
     }
   }

@@ -15,6 +15,7 @@ import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.Dialect;
 import io.grapevine.storage.sql.Statements;
+import io.grapevine.storage.sql.TestSql;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.InvocationTargetException;
@@ -64,8 +65,8 @@ class QueryPlansTest {
       INSERT INTO jobs (id, client, type, status, outcome, finished_at, worker, submitted_at, content_size, lane, due_at,
         timeout, wake_at, version, history)
       WITH RECURSIVE numbers(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < 20000)
-      SELECT unhex(printf('%016x%016x', 1, n)), 'ada', 'echo', ?1, nullif(?1, 'QUEUED'), iif(?1 = 'QUEUED', NULL, n),
-        iif(?1 = 'QUEUED', NULL, ?2), n, 1, 1, n, 1, n, 1, '' FROM numbers
+      SELECT unhex(printf('%016x%016x', 1, n)), 'ada', 'echo', :status, nullif(:status, 'QUEUED'), iif(:status = 'QUEUED', NULL, n),
+        iif(:status = 'QUEUED', NULL, :worker), n, 1, 1, n, 1, n, 1, '' FROM numbers
       """;
 
   /** Reads all rows of the table or of an index, or builds a temporary index of them. */
@@ -87,53 +88,56 @@ class QueryPlansTest {
     String url = "jdbc:sqlite:" + directory.resolve("store.db");
     try (Database database =
         Database.open(DatabaseConfig.of(url), real -> () -> recording(real.connect()))) {
-      database.writer().submit(rows -> rows.execute(BACKLOG)).join();
+      database.writer().submit(rows -> rows.execute(TestSql.of(rows, BACKLOG))).join();
       statements.clear();
       recordReads(database);
       JobTables tables = new JobTables(SELF, database, InstantSource.system());
       runRetention(database, tables);
       runOwners(database);
-      names("jobs.sql").forEach(name -> statements.add(tables.sql(name)));
+      names("jobs.sql").forEach(name -> statements.add(tables.sql(name).text()));
 
       assertThat(statements).hasSizeGreaterThan(40);
       // The first counts all waiting jobs, and the second reads only the first entry of each range.
-      statements.removeAll(List.of(tables.sql("count_unfinished"), tables.sql("look")));
-      assertThat(plan(database, tables.sql("count_unfinished")))
+      statements.removeAll(
+          List.of(tables.sql("count_unfinished").text(), tables.sql("look").text()));
+      assertThat(plan(database, tables.sql("count_unfinished").text()))
           .contains("SEARCH jobs USING COVERING INDEX jobs_waiting (waits_for>?)")
           .noneMatch(SCAN.asPredicate());
-      assertThat(plan(database, tables.sql("look")))
+      assertThat(plan(database, tables.sql("look").text()))
           .filteredOn(SCAN.asPredicate().or(SORT.asPredicate()))
           .containsExactly("SCAN jobs USING INDEX jobs_cancelled");
       // This one sorts only the first few candidates of a key.
-      statements.remove(tables.sql("next_of_keys"));
-      assertThat(plan(database, tables.sql("next_of_keys")))
+      statements.remove(tables.sql("next_of_keys").text());
+      assertThat(plan(database, tables.sql("next_of_keys").text()))
           .noneMatch(SCAN.asPredicate().or(WHOLE_STATE.asPredicate()))
           .filteredOn(SORT.asPredicate())
           .hasSize(1);
       // This one reads only the dead jobs.
-      assertThat(plan(database, tables.sql("count_dead")).getFirst())
+      assertThat(plan(database, tables.sql("count_dead").text()).getFirst())
           .endsWith("INDEX jobs_listed (<expr>=?)");
       // This one reads only the recent ends of each client.
-      assertThat(plan(database, tables.sql("count_recent_ends")))
+      assertThat(plan(database, tables.sql("count_recent_ends").text()))
           .contains(
               "SEARCH jobs USING COVERING INDEX jobs_finished (outcome=? AND client=? AND"
                   + " finished_at>?)");
       // This one continues where the previous portion has ended.
-      assertThat(plan(database, tables.sql("count_finished")))
+      assertThat(plan(database, tables.sql("count_finished").text()))
           .contains(
               "SEARCH jobs USING COVERING INDEX jobs_finished"
                   + " ((outcome,client,finished_at)>(?,?,?))");
       // This one reads the last entry of an index.
-      statements.remove(tables.sql("highest_id"));
-      assertThat(plan(database, tables.sql("highest_id"))).noneMatch(SORT.asPredicate());
+      statements.remove(tables.sql("highest_id").text());
+      assertThat(plan(database, tables.sql("highest_id").text())).noneMatch(SORT.asPredicate());
       // This one reads the first entries of an index that has only successes with large payloads.
-      assertThat(plan(database, tables.sql("next_payloads")))
+      assertThat(plan(database, tables.sql("next_payloads").text()))
           .containsExactly("SEARCH jobs USING INDEX jobs_with_payload (outcome=?)");
       // These read no table, and sort only the new keys.
-      statements.removeAll(List.of(tables.sql("insert_key"), tables.sql("take_keys")));
+      statements.removeAll(
+          List.of(tables.sql("insert_key").text(), tables.sql("take_keys").text()));
       // This one sorts only the uses of one key.
-      statements.remove(tables.sql("key_use"));
-      assertThat(plan(database, tables.sql("key_use"))).noneMatch(step -> step.startsWith("SCAN"));
+      statements.remove(tables.sql("key_use").text());
+      assertThat(plan(database, tables.sql("key_use").text()))
+          .noneMatch(step -> step.startsWith("SCAN"));
       var isUnbounded = SCAN.asPredicate().or(WHOLE_STATE.asPredicate()).or(SORT.asPredicate());
       assertThat(statements)
           .filteredOn(sql -> plan(database, sql).stream().anyMatch(isUnbounded))
@@ -152,7 +156,7 @@ class QueryPlansTest {
         "/io/grapevine/storage/sql/blobs.sql"
       })
   void otherStatementScansNoTableThatGrowsWithTheJobs(String file) throws IOException {
-    Statements all = new Statements(JobTables.class, file, Dialect.SQLITE);
+    Statements all = TestSql.statements(file, Dialect.SQLITE);
     // These have few rows, or are read from their beginning up to a limit.
     String small =
         "given|json_each|CONSTANT|next|head|upward|uncounted|timed|ended|cancelled|found|queues|rewards|schedules|file_accounts|changed_jobs|changed_files|jobs"
@@ -164,7 +168,7 @@ class QueryPlansTest {
           .filteredOn(name -> !name.matches("protect|require"))
           .allSatisfy(
               name ->
-                  assertThat(plan(database, all.get(name)))
+                  assertThat(plan(database, all.get(name).text()))
                       .as(name)
                       .noneMatch(
                           file.equals("files.sql")
@@ -177,7 +181,11 @@ class QueryPlansTest {
   @ValueSource(strings = {"SUCCEEDED", "FAILED", "QUEUED"})
   void polledListReadsLittleMoreThanItsPage(String status) {
     try (Database database = Database.open(DatabaseConfig.of(Database.MEMORY))) {
-      database.writer().submit(rows -> rows.execute(KEPT, status, SELF.toString())).join();
+      database
+          .writer()
+          .submit(
+              rows -> rows.execute(database.sql(KEPT).with("status", status).with("worker", SELF)))
+          .join();
 
       assertThat(PolledList.all(database))
           // No index tells the retrying jobs from the other waiting ones.
@@ -211,7 +219,12 @@ class QueryPlansTest {
     try (Database database =
         Database.open(
             DatabaseConfig.of(StoreDump.url(directory)), real -> () -> recording(real.connect()))) {
-      database.writer().submit(rows -> rows.execute(KEPT, "FAILED", SELF.toString())).join();
+      database
+          .writer()
+          .submit(
+              rows ->
+                  rows.execute(database.sql(KEPT).with("status", "FAILED").with("worker", SELF)))
+          .join();
       recordReads(database);
       AtomicReference<Instant> now = new AtomicReference<>(Instant.EPOCH.plusSeconds(1));
       InstantSource clock = () -> requireNonNull(now.get());
@@ -220,7 +233,7 @@ class QueryPlansTest {
           JobStores.config(Duration.ofDays(1), 100_000, 1 << 20, CONFIG.lease());
       Retention retention =
           new Retention(
-              database, tables, new QueueCounts(tables, database.reads()), config, clock, _ -> {});
+              database, tables, new QueueCounts(tables, database), config, clock, _ -> {});
       FileRetention files = new FileRetention(database, tables.files, config, clock);
       retention.apply();
       statements.clear();
@@ -229,11 +242,13 @@ class QueryPlansTest {
       retention.apply();
       var _ = files.apply();
       assertThat(statements)
-          .containsOnly(tables.files.sql("is_review_due"), tables.files.sql("accounts"));
+          .containsOnly(
+              tables.files.sql("is_review_due").text(), tables.files.sql("accounts").text());
 
       now.set(clock.instant().plus(Duration.ofMinutes(2)));
       retention.apply();
-      assertThat(statements).contains(tables.sql("count_finished"), tables.sql("count_keys"));
+      assertThat(statements)
+          .contains(tables.sql("count_finished").text(), tables.sql("count_keys").text());
     }
   }
 
@@ -254,7 +269,8 @@ class QueryPlansTest {
             rows -> {
               Connection connection = rows.connection().unwrap(SQLiteConnection.class);
               ProgressHandler.setHandler(connection, 100, counter);
-              var _ = rows.query(list.sql(), JobTables::id, list.values().toArray());
+              var _ =
+                  rows.query(TestSql.of(rows, list.sql(), list.values().toArray()), JobTables::id);
               ProgressHandler.clearHandler(connection);
             })
         .join();
@@ -271,7 +287,7 @@ class QueryPlansTest {
           .filter(
               name ->
                   !name.matches(
-                      "version|readable|not_needed_by_retry|is_mine|uncounted_parents|select_ended|uses|in_an_hour|usable|lock_present|unused"))
+                      "version|readable|not_needed_by_retry|is_mine|uncounted_parents|select_ended|uses|histories|in_an_hour|usable|lock_present|unused"))
           .toList();
     }
   }
@@ -291,7 +307,7 @@ class QueryPlansTest {
         new Retention(
             database,
             tables,
-            new QueueCounts(tables, database.reads()),
+            new QueueCounts(tables, database),
             none,
             InstantSource.fixed(START),
             deleted::add);
@@ -301,7 +317,7 @@ class QueryPlansTest {
   }
 
   private static void runOwners(Database database) {
-    Owners owners = new Owners(SELF, database.dialect(), CONFIG.lease());
+    Owners owners = new Owners(SELF, database, CONFIG.lease());
     database
         .writer()
         .submit(
@@ -321,7 +337,7 @@ class QueryPlansTest {
               try (Statement statement = rows.connection().createStatement();
                   ResultSet steps = statement.executeQuery("EXPLAIN QUERY PLAN " + sql)) {
                 return new RowMapperResultSetExtractor<>(
-                        (row, _) -> String.valueOf(row.getString("detail")))
+                        (row, _) -> row.getString("detail").replace("main.", ""))
                     .extractData(steps);
               }
             })

@@ -1,12 +1,14 @@
 package io.grapevine.storage.jobs;
 
 import static io.grapevine.storage.jobs.StoredJobs.SELF;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.StoredQueue.Size;
 import io.grapevine.job.JobSpec;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.storage.sql.TestSql;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -17,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.simple.JdbcClient;
+import org.springframework.test.util.ReflectionTestUtils;
 
 /** The store changes during a count, just before the statement with the given number. */
 class QueueCountsTest {
@@ -37,14 +40,16 @@ class QueueCountsTest {
   @BeforeEach
   void open(@TempDir Path directory) {
     database = Database.open(DatabaseConfig.of("jdbc:sqlite:" + directory.resolve("store.db")));
+    JdbcClient real = (JdbcClient) requireNonNull(ReflectionTestUtils.getField(database, "reads"));
     JdbcClient reads =
         sql -> {
           if (--statementsUntilChange == 0) {
             change.run();
           }
-          return database.reads().sql(sql);
+          return real.sql(sql);
         };
-    counts = new QueueCounts(new JobTables(SELF, database, InstantSource.system()), reads);
+    ReflectionTestUtils.setField(database, "reads", reads);
+    counts = new QueueCounts(new JobTables(SELF, database, InstantSource.system()), database);
   }
 
   @AfterEach
@@ -95,7 +100,7 @@ class QueueCountsTest {
   }
 
   private void write(String sql, Object... parameters) {
-    database.writer().submit(rows -> rows.execute(sql, parameters)).join();
+    database.writer().submit(rows -> rows.execute(TestSql.of(rows, sql, parameters))).join();
   }
 
   private void assertSize(Size expected) {

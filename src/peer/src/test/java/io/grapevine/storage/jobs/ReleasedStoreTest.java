@@ -43,6 +43,7 @@ import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.queue.Lanes;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.storage.sql.TestSql;
 import io.grapevine.testing.Fixtures;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.work.runner.HandlerCatalog;
@@ -120,8 +121,7 @@ class ReleasedStoreTest {
       assertThat(store.unfinished()).containsExactly(List.of(StoredJobs.submitted(2), award(2)));
       assertThat(store.payload(WAITING.job())).contains(WAITING.spec().payload());
       assertThat(
-              database
-                  .reads()
+              TestSql.reads(database)
                   .sql("SELECT lane FROM jobs WHERE waits_for = 'WORKER' AND parent IS NULL")
                   .query(Long.class)
                   .single())
@@ -160,7 +160,11 @@ class ReleasedStoreTest {
 
       assertThat(job.options().readers()).isNull();
       assertThat(Caller.named("ben").mayUse(job)).isFalse();
-      assertThat(database.reads().sql("SELECT client FROM job_readers").query(String.class).list())
+      assertThat(
+              TestSql.reads(database)
+                  .sql("SELECT client FROM job_readers")
+                  .query(String.class)
+                  .list())
           .containsExactly(subject);
     }
   }

@@ -24,6 +24,7 @@ import io.grapevine.job.data.Digest;
 import io.grapevine.ledger.WorkRole;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.storage.sql.TestSql;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -97,7 +98,7 @@ abstract class RetentionTest {
     retention(KEEP_NONE, Duration.ofMinutes(59)).deleteOldKeys("ada", StoredQueue.MAX_KEYS + 3);
     assertThat(count("job_keys")).isEqualTo(3);
     retention(KEEP_NONE, Duration.ofMinutes(61)).deleteOldKeys("ada", StoredQueue.MAX_KEYS + 1);
-    assertThat(database.reads().sql("SELECT name FROM job_keys").query(String.class).list())
+    assertThat(TestSql.reads(database).sql("SELECT name FROM job_keys").query(String.class).list())
         .containsExactlyInAnyOrder("k1", "k3");
   }
 
@@ -109,7 +110,7 @@ abstract class RetentionTest {
         WITH RECURSIVE numbers AS (SELECT 1 AS n UNION ALL SELECT n + 1 FROM numbers WHERE n < 3500)
         SELECT 'k' || n, id, id, client, submitted_at FROM numbers CROSS JOIN jobs
         """;
-    database.writer().submit(rows -> rows.execute(keys)).join();
+    database.writer().submit(rows -> rows.execute(TestSql.of(rows, keys))).join();
   }
 
   @Test
@@ -418,8 +419,7 @@ abstract class RetentionTest {
   }
 
   private long count(String table) {
-    return database
-        .reads()
+    return TestSql.reads(database)
         .sql("SELECT count(*) FROM " + table)
         .query((row, number) -> row.getLong(1))
         .single();

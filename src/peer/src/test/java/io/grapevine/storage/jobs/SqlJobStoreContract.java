@@ -33,6 +33,7 @@ import io.grapevine.job.data.Digest;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.storage.sql.TestSql;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -289,7 +290,11 @@ abstract class SqlJobStoreContract extends JobStoreContract {
     SqlJobStore store = reopened();
     store.admit(submitted(1), null, null).join();
     store.append(StoredJobs.refused(1), null).join();
-    database.orElseThrow().writer().submit(rows -> rows.add("UPDATE jobs SET version = 99")).join();
+    database
+        .orElseThrow()
+        .writer()
+        .submit(rows -> rows.add(TestSql.of(rows, "UPDATE jobs SET version = 99")))
+        .join();
     SqlJobStore second = reopened();
     assertThatThrownBy(() -> second.history(job(1)))
         .isInstanceOf(StoreAccessException.class)
@@ -446,9 +451,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
 
   /** The stored lines of a job's history, each with its line break. */
   private List<String> lines(int job) {
-    return database
-        .orElseThrow()
-        .reads()
+    return TestSql.reads(database.orElseThrow())
         .sql("SELECT submission || history FROM jobs JOIN submissions ON job = id WHERE id = ?")
         .param(Columns.id(job(job)))
         .query(String.class)
@@ -470,6 +473,6 @@ abstract class SqlJobStoreContract extends JobStoreContract {
   }
 
   void change(String sql, Object... values) {
-    database.orElseThrow().writer().submit(rows -> rows.add(sql, values)).join();
+    database.orElseThrow().writer().submit(rows -> rows.add(TestSql.of(rows, sql, values))).join();
   }
 }

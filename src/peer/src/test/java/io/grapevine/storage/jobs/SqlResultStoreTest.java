@@ -17,6 +17,7 @@ import io.grapevine.job.selection.ReservationId;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestPostgres;
+import io.grapevine.storage.sql.TestSql;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.StoredResult;
 import java.time.Duration;
@@ -58,7 +59,10 @@ class SqlResultStoreTest {
       ResultStore results = new SqlResultStore(database, SELF);
       StoredResult result = store(results, 1, content("one"));
       String sql = "UPDATE worker_results SET content = ?";
-      database.writer().submit(rows -> rows.add(sql, (Object) new byte[3])).join();
+      database
+          .writer()
+          .submit(rows -> rows.add(TestSql.of(rows, sql, (Object) new byte[3])))
+          .join();
 
       assertThatThrownBy(results.load(result.assignment())::join)
           .matches(DamagedDataException::isCauseOf);

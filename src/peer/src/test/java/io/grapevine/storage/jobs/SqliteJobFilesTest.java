@@ -94,7 +94,8 @@ class SqliteJobFilesTest extends JobFilesContract {
     run("ada", "a", file("A"));
     run("ada", "dead", FAILURE);
     leaveMebibytesFree(200);
-    ReflectionTestUtils.setField(database.folder(), "disk", (Supplier<DiskRoom>) database::room);
+    ReflectionTestUtils.setField(
+        database.folder().quota(), "disk", (Supplier<DiskRoom>) database::room);
 
     assertThat(retain(PLENTY, AFTER_THE_HOUR)).containsExactly("A", "dead");
   }

@@ -2,6 +2,7 @@ package io.grapevine.storage.jobs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.storage.sql.TestSql;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -42,6 +43,9 @@ class SqliteRetentionTest extends RetentionTest {
   }
 
   private long pages(String pragma) {
-    return database.reads().sql("PRAGMA " + pragma).query((row, number) -> row.getLong(1)).single();
+    return TestSql.reads(database)
+        .sql("PRAGMA " + pragma)
+        .query((row, number) -> row.getLong(1))
+        .single();
   }
 }

@@ -38,6 +38,7 @@ import io.grapevine.scheduler.queue.Lanes;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.storage.sql.TestSql;
 import io.grapevine.storage.sql.UnreliableConnections;
 import io.grapevine.storage.sql.UnreliableConnections.Fault;
 import io.grapevine.testing.JobSamples;
@@ -114,7 +115,11 @@ abstract class StoredQueueContract {
 
     database
         .writer()
-        .submit(rows -> rows.execute("UPDATE jobs SET due_at = 0 WHERE id = ?", Columns.id(job(4))))
+        .submit(
+            rows ->
+                rows.execute(
+                    TestSql.of(
+                        rows, "UPDATE jobs SET due_at = 0 WHERE id = ?", Columns.id(job(4)))))
         .join();
     owner.await(LanesSeen.class, it -> it.lanes().getFirst().first().id().equals(job(4)));
     store.claim(StoredJobs.claim(lane, 2));
@@ -133,7 +138,11 @@ abstract class StoredQueueContract {
 
     database
         .writer()
-        .submit(rows -> rows.execute("UPDATE jobs SET due_at = 0 WHERE id = ?", Columns.id(job(3))))
+        .submit(
+            rows ->
+                rows.execute(
+                    TestSql.of(
+                        rows, "UPDATE jobs SET due_at = 0 WHERE id = ?", Columns.id(job(3)))))
         .join();
     store.claim(StoredJobs.claim(lane, 1));
 
@@ -160,7 +169,8 @@ abstract class StoredQueueContract {
   void rowThatTheMemoryLacksContinuesAfterALostConnection() {
     store.own(owner);
     store.admit(submitted(1), null, null).join();
-    String history = database.reads().sql("SELECT history FROM jobs").query(String.class).single();
+    String history =
+        TestSql.reads(database).sql("SELECT history FROM jobs").query(String.class).single();
     store.append(refused(1), null).join();
 
     failOver(
@@ -192,7 +202,7 @@ abstract class StoredQueueContract {
 
   /** Takes commits back, as a standby that has missed them does, and breaks the connection. */
   private void failOver(String change, Object value) {
-    database.writer().submit(rows -> rows.add(change, value)).join();
+    database.writer().submit(rows -> rows.add(TestSql.of(rows, change, value))).join();
     unreliable.breakNext(Fault.BEFORE, 1);
     database.writer().submit(_ -> {}).join();
   }
@@ -213,9 +223,7 @@ abstract class StoredQueueContract {
         .forEach(CompletableFuture::join);
     LaneScan scan =
         new LaneScan(
-            new JobTables(SELF, database, InstantSource.system()),
-            database.reads(),
-            new LaneCursors());
+            new JobTables(SELF, database, InstantSource.system()), database, new LaneCursors());
 
     Set<Long> seen = new HashSet<>();
     for (int round = 1; round <= 3; round++) {
@@ -235,7 +243,7 @@ abstract class StoredQueueContract {
     store.enqueueAll(pinned, List.of()).join();
     enqueue(1);
     JobTables tables = new JobTables(SELF, database, InstantSource.system());
-    LaneScan scan = new LaneScan(tables, database.reads(), new LaneCursors());
+    LaneScan scan = new LaneScan(tables, database, new LaneCursors());
     long filled = lanes(pinned).getFirst();
     long empty = Lanes.oversized(filled);
 
@@ -314,9 +322,7 @@ abstract class StoredQueueContract {
     JobTables tables = new JobTables(SELF, database, InstantSource.system());
     return database
         .writer()
-        .call(
-            batch ->
-                new Promotion(batch, tables, database.dialect(), Instant.now()).run().hasMore())
+        .call(batch -> new Promotion(batch, tables, Instant.now()).run().hasMore())
         .join();
   }
 
@@ -346,8 +352,7 @@ abstract class StoredQueueContract {
     change(1, "waits_for = 'TIME', due_at = 0, wake_at = " + Duration.ofSeconds(50).toNanos());
     promote();
 
-    var counts =
-        new QueueCounts(new JobTables(SELF, database, InstantSource.system()), database.reads());
+    var counts = new QueueCounts(new JobTables(SELF, database, InstantSource.system()), database);
     assertThat(counts.byType(Instant.ofEpochSecond(60)).values())
         .extracting(Queues.State::longestWait)
         .containsExactly(Duration.ofSeconds(10));
@@ -497,7 +502,10 @@ abstract class StoredQueueContract {
 
   private void change(int number, String assignment) {
     String update = "UPDATE jobs SET " + assignment + " WHERE id = ?";
-    database.writer().submit(rows -> rows.execute(update, Columns.id(job(number)))).join();
+    database
+        .writer()
+        .submit(rows -> rows.execute(TestSql.of(rows, update, Columns.id(job(number)))))
+        .join();
   }
 
   private LaneClaim.Result claim(int jobs) {
@@ -570,7 +578,10 @@ abstract class StoredQueueContract {
   }
 
   private int count(String table) {
-    return database.reads().sql("SELECT count(*) FROM " + table).query(Integer.class).single();
+    return TestSql.reads(database)
+        .sql("SELECT count(*) FROM " + table)
+        .query(Integer.class)
+        .single();
   }
 
   private static List<Long> lanes(List<JobEvent.Submitted> jobs) {

@@ -18,6 +18,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.TestSql;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.time.Instant;
@@ -225,7 +226,9 @@ abstract class TakeOverContract {
     staying.own(successor);
 
     var owners =
-        storageOf(staying).database().reads().sql("SELECT peer FROM owners").query(String.class);
+        TestSql.reads(storageOf(staying).database())
+            .sql("SELECT peer FROM owners")
+            .query(String.class);
     await().atMost(PATIENCE).until(owners::list, List.of(peer(2).toString())::equals);
     await()
         .atMost(PATIENCE)

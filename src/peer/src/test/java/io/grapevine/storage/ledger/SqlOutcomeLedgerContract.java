@@ -23,6 +23,7 @@ import io.grapevine.ledger.WorkRole;
 import io.grapevine.ledger.WorkTotal;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.storage.sql.TestSql;
 import io.grapevine.testing.CoordinationSamples;
 import java.io.IOException;
 import java.time.Duration;
@@ -249,7 +250,7 @@ abstract class SqlOutcomeLedgerContract {
         .hasSizeBetween(KEPT, KEPT + KEPT / 8)
         .hasSize(ledger.envelopes(1, 999, 9_999).size());
     assertThat(ledger.find(SELF, job(1))).isEmpty();
-    assertThat(database.reads().sql("SELECT job FROM ledger_jobs").query().listOfRows())
+    assertThat(TestSql.reads(database).sql("SELECT job FROM ledger_jobs").query().listOfRows())
         .hasSameSizeAs(entries());
 
     append(seal(succeeded(1, 1), succeeded(99, 1)));

@@ -51,7 +51,8 @@ abstract class DatabaseContract {
     try (Database database = Database.open(config)) {
       database
           .writer()
-          .submit(rows -> rows.add("UPDATE grapevine_migrations SET checksum = '1'"))
+          .submit(
+              rows -> rows.add(TestSql.of(rows, "UPDATE grapevine_migrations SET checksum = '1'")))
           .join();
     }
 
@@ -66,12 +67,16 @@ abstract class DatabaseContract {
     DatabaseConfig config = DatabaseConfig.of(url());
     try (Database first = Database.open(config)) {
       first.migrate("sample");
-      first.writer().submit(rows -> rows.add("INSERT INTO notes VALUES (?)", new byte[1])).join();
+      first
+          .writer()
+          .submit(rows -> rows.add(TestSql.of(rows, "INSERT INTO notes VALUES (?)", new byte[1])))
+          .join();
     }
 
     try (Database second = Database.open(config)) {
       second.migrate("sample");
-      assertThat(second.reads().sql("SELECT text FROM notes").query().listOfRows()).hasSize(1);
+      assertThat(TestSql.reads(second).sql("SELECT text FROM notes").query().listOfRows())
+          .hasSize(1);
     }
   }
 
@@ -81,7 +86,8 @@ abstract class DatabaseContract {
 
     database.migrate("sample");
 
-    assertThat(database.reads().sql("SELECT author FROM notes").query().listOfRows()).isEmpty();
+    assertThat(TestSql.reads(database).sql("SELECT author FROM notes").query().listOfRows())
+        .isEmpty();
   }
 
   @Test
@@ -103,7 +109,8 @@ abstract class DatabaseContract {
     migrateSample(release, sound);
     migrateSample(release, "-- A comment may change.\r\n" + sound);
 
-    assertThat(database.reads().sql("SELECT name FROM authors").query().listOfRows()).isEmpty();
+    assertThat(TestSql.reads(database).sql("SELECT name FROM authors").query().listOfRows())
+        .isEmpty();
   }
 
   /** Migrates as a later release would, which has one more script. */
@@ -134,6 +141,16 @@ abstract class DatabaseContract {
     assertThatThrownBy(() -> Database.open(DatabaseConfig.of(url)))
         .isInstanceOf(StoreException.class)
         .hasMessageContainingAll("another program", "invoices");
+  }
+
+  @Test
+  void missingValueFailsWhenItsRowIsAdded() {
+    Sql unbound = database.sql("DELETE FROM ${schema}.jobs WHERE id = :id");
+    Write write = rows -> rows.add(unbound);
+
+    assertThatThrownBy(database.writer().submit(write)::join)
+        .hasMessageContaining(":id has no value")
+        .hasStackTraceContaining("WriteBatch.add(");
   }
 
   @Test
@@ -240,7 +257,8 @@ abstract class DatabaseContract {
             .submit(
                 rows ->
                     rows.addRequired(
-                        RENAME, () -> new IllegalStateException("none"), "new", "old"));
+                        TestSql.of(rows, RENAME, "new", "old"),
+                        () -> new IllegalStateException("none")));
     gathered.countDown();
     first.join();
     neighbour.join();
@@ -269,10 +287,10 @@ abstract class DatabaseContract {
         .writer()
         .submit(
             rows -> {
-              rows.add(DELETE, "renamed");
-              rows.add(RENAME, "renamed", "new");
-              rows.add(INSERT, "new", new byte[] {1}, new byte[] {2});
-              rows.add(INSERT, "other", new byte[] {1}, new byte[] {2});
+              rows.add(TestSql.of(rows, DELETE, "renamed"));
+              rows.add(TestSql.of(rows, RENAME, "renamed", "new"));
+              rows.add(TestSql.of(rows, INSERT, "new", new byte[] {1}, new byte[] {2}));
+              rows.add(TestSql.of(rows, INSERT, "other", new byte[] {1}, new byte[] {2}));
             })
         .join();
     assertThat(names()).containsExactly("other");
@@ -283,13 +301,18 @@ abstract class DatabaseContract {
     UnreliableConnections unreliable = new UnreliableConnections();
     try (Database store = Database.open(DatabaseConfig.of(url()), unreliable::around)) {
       store.writer().submit(key("sum")).join();
-      Write add = rows -> rows.add("UPDATE job_keys SET submitted_at = submitted_at + 1");
+      Write add =
+          rows -> rows.add(TestSql.of(rows, "UPDATE job_keys SET submitted_at = submitted_at + 1"));
       for (Fault fault : Fault.values()) {
         unreliable.breakNext(fault, 2);
         store.writer().submit(Write.once(store.clock(), add)).join();
       }
 
-      assertThat(store.reads().sql("SELECT submitted_at FROM job_keys").query(Long.class).single())
+      assertThat(
+              TestSql.reads(store)
+                  .sql("SELECT submitted_at FROM job_keys")
+                  .query(Long.class)
+                  .single())
           .isEqualTo(Fault.values().length);
     }
   }
@@ -301,7 +324,8 @@ abstract class DatabaseContract {
       database.writer().submit(Write.once(clock, key("k" + minutes))).join();
     }
 
-    assertThat(database.reads().sql("SELECT at FROM applied_writes").query(Long.class).list())
+    assertThat(
+            TestSql.reads(database).sql("SELECT at FROM applied_writes").query(Long.class).list())
         .containsExactlyInAnyOrder(120_000L, 3_660_000L);
   }
 
@@ -309,7 +333,7 @@ abstract class DatabaseContract {
   void queryRunsOncePerGroup() {
     String question = "SELECT 1 FROM job_keys WHERE name = ?";
     List<Boolean> answers = new ArrayList<>();
-    Write asking = rows -> answers.add(rows.exists(question, "a"));
+    Write asking = rows -> answers.add(rows.exists(TestSql.of(rows, question, "a")));
     database.writer().submit(asking).join();
     database.writer().submit(key("a")).join();
     database.writer().submit(asking).join();
@@ -358,11 +382,14 @@ abstract class DatabaseContract {
         .submit(
             rows -> {
               for (String name : List.of("b", "c", "b", "d", "e", "a")) {
-                rows.defer(FIND, () -> missing.add(name), name);
+                rows.defer(TestSql.of(rows, FIND, name), () -> missing.add(name));
               }
-              assertThat(rows.execute(RENAME, "e", "a")).isOne();
-              rows.defer(FIND, () -> missing.add("f"), "f");
-              assertThat(rows.query(FIND, (row, _) -> String.valueOf(row.getString(1)), "e"))
+              assertThat(rows.execute(TestSql.of(rows, RENAME, "e", "a"))).isOne();
+              rows.defer(TestSql.of(rows, FIND, "f"), () -> missing.add("f"));
+              assertThat(
+                      rows.query(
+                          TestSql.of(rows, FIND, "e"),
+                          (row, _) -> String.valueOf(row.getString(1))))
                   .containsExactly("e");
             })
         .join();
@@ -372,18 +399,18 @@ abstract class DatabaseContract {
   @Test
   void deferredQueryThatThrowsRollsItsWriteBackWhateverFollows() {
     database.writer().submit(key("a")).join();
-    for (Write next : List.<Write>of(_ -> {}, key("b"), rows -> rows.execute(DELETE, "a"))) {
+    for (Write next :
+        List.<Write>of(_ -> {}, key("b"), rows -> rows.execute(TestSql.of(rows, DELETE, "a")))) {
       var done =
           database
               .writer()
               .submit(
                   rows -> {
                     rows.defer(
-                        FIND,
+                        TestSql.of(rows, FIND, "absent"),
                         () -> {
                           throw new IllegalStateException("fenced");
-                        },
-                        "absent");
+                        });
                     next.addTo(rows);
                   });
       assertThatThrownBy(done::join).hasRootCauseMessage("fenced");
@@ -393,15 +420,14 @@ abstract class DatabaseContract {
   }
 
   private List<String> names() {
-    return database
-        .reads()
+    return TestSql.reads(database)
         .sql("SELECT name FROM job_keys ORDER BY name")
         .query((row, number) -> String.valueOf(row.getString(1)))
         .list();
   }
 
   private static Write key(String name) {
-    return rows -> rows.add(INSERT, name, new byte[] {1}, new byte[] {2});
+    return rows -> rows.add(TestSql.of(rows, INSERT, name, new byte[] {1}, new byte[] {2}));
   }
 
   /** A write that holds the writer until others have gathered; returns when it does so. */

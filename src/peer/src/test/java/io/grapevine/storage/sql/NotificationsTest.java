@@ -79,9 +79,14 @@ class NotificationsTest {
                   return hints.contains("hello");
                 });
         hints.clear();
-        int process = borrower.reads().sql("SELECT pg_backend_pid()").query(Integer.class).single();
+        int process =
+            TestSql.reads(borrower).sql("SELECT pg_backend_pid()").query(Integer.class).single();
 
-        sender.reads().sql("SELECT pg_terminate_backend(?)").param(process).query().singleValue();
+        TestSql.reads(sender)
+            .sql("SELECT pg_terminate_backend(?)")
+            .param(process)
+            .query()
+            .singleValue();
 
         await().atMost(PATIENCE).until(() -> hints.contains(Notifications.GAP));
         sender.notifications().publish("later");

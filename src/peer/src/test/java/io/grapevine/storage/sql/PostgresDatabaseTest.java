@@ -42,7 +42,11 @@ class PostgresDatabaseTest extends DatabaseContract {
           (schema, store) ->
               store
                   .writer()
-                  .submit(rows -> rows.add("INSERT INTO store_facts VALUES ('mine', ?)", schema))
+                  .submit(
+                      rows ->
+                          rows.add(
+                              TestSql.of(
+                                  rows, "INSERT INTO store_facts VALUES ('mine', ?)", schema)))
                   .join());
 
       stores.forEach(
@@ -61,7 +65,7 @@ class PostgresDatabaseTest extends DatabaseContract {
   void storeOfTheFirstSchemaKeepsItsUsedFileAndLosesItsUnusedOne() throws SQLException {
     String url = url();
     String all =
-        new Migrations(Dialect.POSTGRESQL, "old", Database.SCHEMA)
+        new Migrations(new SqlParser(Dialect.POSTGRESQL, Database.SCHEMA), "old")
             .script(List.of(Migrations.CORE), getClass().getClassLoader());
     String first = all.substring(0, all.indexOf('\n', all.indexOf("VALUES ('storage', 1,")));
     try (Connection old = DriverManager.getConnection(url);
@@ -85,7 +89,27 @@ class PostgresDatabaseTest extends DatabaseContract {
   }
 
   private static List<String> texts(Database store, String query) {
-    return store.reads().sql(query).query((row, _) -> String.valueOf(row.getString(1))).list();
+    return TestSql.reads(store)
+        .sql(query)
+        .query((row, _) -> String.valueOf(row.getString(1)))
+        .list();
+  }
+
+  @Test
+  void batchSaysWhichRowsWereInsertedAlthoughTheUrlAsksForRewriting() {
+    try (Database store = Database.open(DatabaseConfig.of(url() + "&reWriteBatchedInserts=true"))) {
+      Sql insert =
+          store
+              .sql("INSERT INTO ${schema}.store_facts VALUES (:name, '') ON CONFLICT DO NOTHING")
+              .with("name", "twice");
+      Write write =
+          rows -> {
+            rows.addRequired(insert, () -> new IllegalStateException("first"));
+            rows.addRequired(insert, () -> new IllegalStateException("second"));
+          };
+
+      assertThatThrownBy(store.writer().submit(write)::join).hasRootCauseMessage("second");
+    }
   }
 
   @Test
@@ -98,7 +122,9 @@ class PostgresDatabaseTest extends DatabaseContract {
   @Test
   void refusedWriteDoesNotRevealItsValues() {
     try (Database store = Database.open(DatabaseConfig.of(url()))) {
-      Write write = rows -> rows.add("INSERT INTO store_facts VALUES (?, NULL)", "the token");
+      Write write =
+          rows ->
+              rows.add(TestSql.of(rows, "INSERT INTO store_facts VALUES (?, NULL)", "the token"));
 
       assertThatThrownBy(store.writer().submit(write)::join)
           .hasCauseInstanceOf(StoreException.class)
@@ -128,8 +154,8 @@ class PostgresDatabaseTest extends DatabaseContract {
               .call(
                   _ ->
                       List.of(
-                          writer.submit(rows -> rows.add(update, "free")),
-                          writer.submit(rows -> rows.add(update, "locked"))))
+                          writer.submit(rows -> rows.add(TestSql.of(rows, update, "free"))),
+                          writer.submit(rows -> rows.add(TestSql.of(rows, update, "locked")))))
               .join();
 
       assertThatThrownBy(group.getLast()::join).hasMessageContaining("is locked");
@@ -192,7 +218,7 @@ class PostgresDatabaseTest extends DatabaseContract {
           together.await();
           try (Database opened = Database.open(config)) {
             opened.migrate("sample");
-            return opened.reads().sql("SELECT text FROM notes").query().listOfRows().size();
+            return TestSql.reads(opened).sql("SELECT text FROM notes").query().listOfRows().size();
           }
         };
 

@@ -68,10 +68,13 @@ class SqliteDatabaseTest extends DatabaseContract {
       Callable<Long> used =
           () -> DiskRoom.of(file).free() + Files.size(file) - database.room().free();
 
-      database.writer().submit(rows -> rows.execute(fill)).join();
+      database.writer().submit(rows -> rows.execute(TestSql.of(rows, fill))).join();
       await().until(used, bytes -> Math.abs(bytes - 10_000_000) < 1_000_000);
 
-      database.writer().submit(rows -> rows.execute("DELETE FROM store_facts")).join();
+      database
+          .writer()
+          .submit(rows -> rows.execute(TestSql.of(rows, "DELETE FROM store_facts")))
+          .join();
       await().until(used, bytes -> Math.abs(bytes) < 1_000_000);
       assertThat(new File(file + "-wal")).size().isGreaterThan(10_000_000);
     }
@@ -83,21 +86,20 @@ class SqliteDatabaseTest extends DatabaseContract {
     File log = new File(file + "-wal");
     String insert = "INSERT INTO store_facts VALUES (?, 'kept')";
     try (Database database = Database.open(DatabaseConfig.of("jdbc:sqlite:" + file))) {
-      database.writer().submit(rows -> rows.execute(insert, "a")).join();
+      database.writer().submit(rows -> rows.execute(TestSql.of(rows, insert, "a"))).join();
       // The file becomes sparse, so it takes no more room than before.
       try (var sparse = new RandomAccessFile(log, "rw")) {
         sparse.setLength(log.getUsableSpace() / 8);
       }
 
-      database.writer().submit(rows -> rows.execute(insert, "b")).join();
-      database.writer().submit(rows -> rows.execute(insert, "c")).join();
+      database.writer().submit(rows -> rows.execute(TestSql.of(rows, insert, "b"))).join();
+      database.writer().submit(rows -> rows.execute(TestSql.of(rows, insert, "c"))).join();
 
       assertThat(log).size().isLessThan(1_000_000);
       assertThat(database.writer().call(rows -> rows.connection().getAutoCommit()).join())
           .isFalse();
       assertThat(
-              database
-                  .reads()
+              TestSql.reads(database)
                   .sql("SELECT * FROM store_facts")
                   .query((row, _) -> row.getString(1))
                   .list())
@@ -127,7 +129,10 @@ class SqliteDatabaseTest extends DatabaseContract {
           .submit(
               rows ->
                   rows.add(
-                      "INSERT INTO grapevine_migrations VALUES ('storage', 999, 999, '', '9.0')"))
+                      TestSql.of(
+                          rows,
+                          "INSERT INTO grapevine_migrations VALUES ('storage', 999, 999, '',"
+                              + " '9.0')")))
           .join();
     }
     assertThatThrownBy(() -> Database.open(DatabaseConfig.of(url)))
@@ -143,6 +148,12 @@ class SqliteDatabaseTest extends DatabaseContract {
 
   private static String pragma(Database database, String name) {
     return String.valueOf(
-        database.reads().sql("PRAGMA " + name).query().singleRow().values().iterator().next());
+        TestSql.reads(database)
+            .sql("PRAGMA " + name)
+            .query()
+            .singleRow()
+            .values()
+            .iterator()
+            .next());
   }
 }

@@ -19,7 +19,7 @@ class TemporaryDatabaseTest {
     try (Database database = Database.open(CONFIG)) {
       GroupWriter.Call<List<String>> insertAndRead =
           batch -> {
-            batch.execute("INSERT INTO store_facts VALUES ('new', '')");
+            batch.execute(TestSql.of(batch, "INSERT INTO store_facts VALUES ('new', '')"));
             return supplyAsync(() -> facts(database), Thread::startVirtualThread).join();
           };
 
@@ -50,6 +50,8 @@ class TemporaryDatabaseTest {
   }
 
   private static List<String> facts(Database database) {
-    return database.query("SELECT name FROM store_facts", (row, _) -> row.getString("name")).list();
+    return database
+        .query(database.sql("SELECT name FROM store_facts"), (row, _) -> row.getString("name"))
+        .list();
   }
 }

@@ -10,7 +10,8 @@ import org.postgresql.ds.PGSimpleDataSource;
 /** One PostgreSQL server for all tests of this JVM; each test gets a database of its own. */
 public final class TestPostgres {
   /** Begins a transaction with the settings of the writer. */
-  public static final String BEGIN_AS_WRITER = "BEGIN; " + Postgres.BEGIN.replace("?", "'5s'");
+  public static final String BEGIN_AS_WRITER =
+      "BEGIN; " + Postgres.BEGIN.replace(":lock_timeout", "'5s'");
 
   private static final AtomicInteger DATABASES = new AtomicInteger();
 

@@ -6,6 +6,7 @@ import io.grapevine.storage.jobs.StoreFailures;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Dialect;
+import io.grapevine.storage.sql.Statements;
 import io.grapevine.storage.sql.Write;
 import java.time.Duration;
 import java.time.Instant;
@@ -38,9 +39,11 @@ public final class LoginStore {
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(10);
 
   private final Database database;
+  private final Statements sql;
 
   private LoginStore(Database database) {
     this.database = database;
+    this.sql = database.statements(LoginStore.class, "logins.sql");
   }
 
   /**
@@ -50,7 +53,10 @@ public final class LoginStore {
   public static LoginStore open(Database database) {
     LoginStore logins = new LoginStore(database);
     if (database.dialect() == Dialect.SQLITE) {
-      logins.write(batch -> batch.query("DELETE FROM login_tokens RETURNING id", (_, _) -> true));
+      logins.write(
+          batch ->
+              batch.query(
+                  database.sql("DELETE FROM ${schema}.login_tokens RETURNING id"), (_, _) -> true));
     }
     return logins;
   }
@@ -60,21 +66,17 @@ public final class LoginStore {
     write(
         batch -> {
           batch.add(
-              "INSERT INTO login_tokens (id, seal, client, login, expires_at) VALUES (?, ?, ?, ?,"
-                  + " ?) ON CONFLICT DO NOTHING",
-              token.id().hex(),
-              token.seal().hex(),
-              token.client(),
-              token.login() == null ? null : token.login().hex(),
-              Columns.nanos(token.expiresAt()));
+              sql.get("insert")
+                  .with("id", token.id().hex())
+                  .with("seal", token.seal().hex())
+                  .with("client", token.client())
+                  .with("login", token.login() == null ? null : token.login().hex())
+                  .with("expires_at", token.expiresAt()));
           batch.add(
-              "DELETE FROM login_tokens WHERE client = ? AND id <> ? AND id NOT IN (SELECT id FROM"
-                  + " login_tokens WHERE client = ? AND id <> ? ORDER BY expires_at DESC LIMIT ?)",
-              token.client(),
-              token.id().hex(),
-              token.client(),
-              token.id().hex(),
-              MAX_PER_CLIENT - 1);
+              sql.get("delete_surplus")
+                  .with("client", token.client())
+                  .with("id", token.id().hex())
+                  .with("limit", MAX_PER_CLIENT - 1));
         });
   }
 
@@ -83,10 +85,8 @@ public final class LoginStore {
     return StoreFailures.read(
         () ->
             database
-                .reads()
-                .sql("SELECT seal, client, login, expires_at FROM login_tokens WHERE id = ?")
-                .param(id.hex())
                 .query(
+                    sql.get("find").with("id", id.hex()),
                     (row, _) ->
                         new Token(
                             id,
@@ -102,8 +102,10 @@ public final class LoginStore {
   /** Removes a token. Of several callers that race, exactly one gets true. */
   public boolean remove(Digest id) {
     AtomicBoolean isRemoved = new AtomicBoolean();
-    String sql = "DELETE FROM login_tokens WHERE id = ? RETURNING id";
-    write(batch -> isRemoved.set(!batch.query(sql, (_, _) -> true, id.hex()).isEmpty()));
+    write(
+        batch ->
+            isRemoved.set(
+                !batch.query(sql.get("delete").with("id", id.hex()), (_, _) -> true).isEmpty()));
     return isRemoved.get();
   }
 

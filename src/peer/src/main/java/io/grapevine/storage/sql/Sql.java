@@ -1,0 +1,148 @@
+package io.grapevine.storage.sql;
+
+import static java.util.Objects.requireNonNull;
+
+import io.grapevine.job.JobId;
+import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Digest;
+import io.grapevine.job.data.WellFormedText;
+import io.grapevine.libp2p.peer.PeerId;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.core.namedparam.EmptySqlParameterSource;
+import org.springframework.jdbc.core.namedparam.NamedParameterUtils;
+import org.springframework.jdbc.core.namedparam.ParsedSql;
+
+/**
+ * A parsed statement with the values that its named parameters have so far. It is immutable, so a
+ * statement is parsed once and then bound any number of times:
+ *
+ * <pre>{@code
+ * batch.add(sql.get("make_due").with("id", job).with("now", clock.instant()));
+ * }</pre>
+ */
+public final class Sql {
+  private static final Object UNBOUND = new Object();
+
+  private final Parsed parsed;
+
+  /** The value for each question mark of the text. */
+  private final @Nullable Object[] values;
+
+  /**
+   * @param names the parameter for each question mark of the text
+   */
+  private record Parsed(
+      Dialect dialect, String verb, String text, List<String> names, boolean takesColumns) {}
+
+  private Sql(Parsed parsed, @Nullable Object[] values) {
+    this.parsed = parsed;
+    this.values = values;
+  }
+
+  /** Parses a text whose placeholders {@link SqlParser} has filled in. */
+  static Sql parse(String source, Dialect dialect, boolean takesColumns) {
+    ParsedSql named = NamedParameterUtils.parseSqlStatement(source);
+    List<String> names =
+        NamedParameterUtils.buildSqlParameterList(named, EmptySqlParameterSource.INSTANCE).stream()
+            .map(it -> requireNonNull(it.getName()))
+            .toList();
+    String verb = source.split("\\s", 2)[0];
+    String text = NamedParameterUtils.substituteNamedParameters(named, null);
+    if (dialect == Dialect.POSTGRESQL && verb.equals("INSERT")) {
+      // With reWriteBatchedInserts, which many applications set, the driver merges a batch into one
+      // statement and no longer says which rows were inserted. It only does that to statements that
+      // begin with INSERT.
+      text = "WITH unmerged AS (SELECT) " + text;
+    }
+    return new Sql(
+        new Parsed(dialect, verb, text, names, takesColumns),
+        Collections.nCopies(names.size(), UNBOUND).toArray());
+  }
+
+  /**
+   * Returns this statement with a value for a parameter, wherever that occurs.
+   *
+   * @param value a text, number or byte array, or a {@link JobId}, {@link Digest}, {@link PeerId},
+   *     {@link WorkType} or enum constant. A boolean is stored as 0 or 1, and an {@link Instant} as
+   *     {@link Columns#nanos}. The placeholders {@code anyOf} and {@code idTable} take a collection
+   *     of job ids or digests.
+   * @throws IllegalArgumentException if there is no such parameter, or the value has another type
+   */
+  public Sql with(String name, @Nullable Object value) {
+    List<String> names = parsed.names();
+    int first = names.indexOf(name);
+    if (first < 0) {
+      throw new IllegalArgumentException("there is no parameter :" + name + " in " + this);
+    }
+    Object column = toColumn(value);
+    @Nullable Object[] bound = values.clone();
+    for (int i = first; i < bound.length; i++) {
+      if (names.get(i).equals(name)) {
+        bound[i] = column;
+      }
+    }
+    return new Sql(parsed, bound);
+  }
+
+  private @Nullable Object toColumn(@Nullable Object value) {
+    return switch (value) {
+      case null -> null;
+      case Long _, Integer _, byte[] _ -> value;
+      // Peers can send texts that PostgreSQL rejects.
+      case String text -> WellFormedText.of(text);
+      case JobId job -> Columns.id(job);
+      case Instant instant -> Columns.nanos(instant);
+      case Enum<?> constant -> constant.name();
+      case PeerId peer -> peer.toString();
+      case WorkType type -> type.name();
+      case Digest digest -> digest.toBytes();
+      case Boolean flag -> flag ? 1 : 0;
+      case Collection<?> keys ->
+          parsed
+              .dialect()
+              .listOf(keys.stream().map(it -> (byte[]) requireNonNull(toColumn(it))).toList());
+      default -> throw new IllegalArgumentException("a column cannot hold a " + value.getClass());
+    };
+  }
+
+  /** The text for the driver, which has question marks. */
+  public String text() {
+    return parsed.text();
+  }
+
+  /**
+   * The values in the order of the question marks.
+   *
+   * @throws IllegalStateException if a parameter has no value
+   */
+  List<@Nullable Object> values() {
+    List<@Nullable Object> all = Arrays.asList(values);
+    int missing = all.indexOf(UNBOUND);
+    if (missing >= 0) {
+      throw new IllegalStateException(
+          ":" + parsed.names().get(missing) + " has no value in " + this);
+    }
+    return all;
+  }
+
+  /** The first word of the statement as it was written, such as {@code INSERT}. */
+  String verb() {
+    return parsed.verb();
+  }
+
+  /** Whether it has PostgreSQL's form of {@link Dialect#rows}, where each parameter is an array. */
+  boolean takesColumns() {
+    return parsed.takesColumns();
+  }
+
+  /** The text without the values, which may be secret. */
+  @Override
+  public String toString() {
+    return text();
+  }
+}
