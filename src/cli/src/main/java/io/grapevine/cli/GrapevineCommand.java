@@ -40,7 +40,8 @@ public final class GrapevineCommand {
   /**
    * Creates the command.
    *
-   * @param service starts a peer with the given Spring arguments, and returns when it is ready
+   * @param service a function that starts a peer with the given Spring arguments, and returns when
+   *     it is ready
    */
   public GrapevineCommand(Terminal terminal, BiFunction<String[], PythonTasks, Closeable> service) {
     this.terminal = terminal;

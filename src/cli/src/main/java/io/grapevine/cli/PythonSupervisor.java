@@ -34,7 +34,8 @@ final class PythonSupervisor {
   /**
    * The line that Python prints after each import of the modules.
    *
-   * @param failure why that import has failed, so that the rest describes the older code
+   * @param failure the reason why the import failed, in which case the other fields describe the
+   *     older code
    */
   record Endpoints(
       int port,

@@ -17,7 +17,7 @@ final class Futures {
   /**
    * Waits; what is not there in time is cancelled.
    *
-   * @param purpose what is being done, as in "cannot …"
+   * @param purpose the action being waited for, worded to follow "cannot" in an error message
    */
   static <T> T await(CompletableFuture<T> promise, Duration limit, String purpose)
       throws IOException {

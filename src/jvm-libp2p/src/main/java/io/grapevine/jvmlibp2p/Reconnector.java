@@ -37,7 +37,7 @@ final class Reconnector implements AutoCloseable {
   /**
    * @param bootstrap addresses that end in a peer id; the host's own id is skipped, so that all
    *     machines can have the same list
-   * @param repairGossip is called once a second
+   * @param repairGossip a callback that is called once a second
    */
   synchronized void start(Swarm host, List<Multiaddr> bootstrap, Runnable repairGossip) {
     Map<PeerId, List<Multiaddr>> peers =

@@ -16,7 +16,7 @@ import tools.jackson.databind.node.ObjectNode;
  * A request of a client.
  *
  * @param url the path at the model server
- * @param model its name, as the client knows it
+ * @param model the name of the model, as the client knows it
  */
 record ModelRequest(String url, ObjectNode body, String model) {
 

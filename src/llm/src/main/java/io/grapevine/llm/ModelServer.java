@@ -31,7 +31,7 @@ final class ModelServer {
   private final ServerWatch watch;
 
   /**
-   * @param background runs the looks at the server, which block
+   * @param background the executor that runs the blocking probes of the server
    */
   ModelServer(ServerClient client, Executor background) {
     this.client = client;

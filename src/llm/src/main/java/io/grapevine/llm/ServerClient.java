@@ -51,10 +51,11 @@ final class ServerClient {
   static final class HangException extends IOException {}
 
   /**
-   * @param url of the server; a path {@code /v1} at its end, as OpenAI's clients want it, is
-   *     dropped
-   * @param key that the server needs; absent if it needs none
-   * @param defaultSlots requests at once, if the server does not report their number
+   * @param url the URL of the server; a path {@code /v1} at its end, as OpenAI's clients want it,
+   *     is dropped
+   * @param key the API key that the server needs, or null if it needs none
+   * @param defaultSlots the number of concurrent requests to assume if the server does not report
+   *     it
    * @param aliases further names, each with the name of its model
    */
   ServerClient(

@@ -12,8 +12,8 @@ import java.util.stream.Stream;
  * What a model server offers at the moment.
  *
  * @param isOllama whether it is Ollama, whose own API says more about its models
- * @param slots requests that it answers at once, while more wait
- * @param models by the names that the server uses, and by their aliases
+ * @param slots the number of requests that it answers at once, while more wait
+ * @param models the models, keyed by the names that the server uses, and by their aliases
  */
 record ServerState(boolean isOllama, int slots, SortedMap<String, Model> models) {
   ServerState {

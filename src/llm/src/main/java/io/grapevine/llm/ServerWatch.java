@@ -48,16 +48,17 @@ final class ServerWatch {
     /**
      * Asks the server.
      *
-     * @param before what the server offered at the last look; null if it was not there
-     * @return null if the program there is no model server
+     * @param before what the server offered at the previous probe, or null if it was not there
+     * @return what the server offers now, or null if the program at that address is not a model
+     *     server
      */
     @Nullable ServerState look(@Nullable ServerState before)
         throws IOException, InterruptedException;
   }
 
   /**
-   * @param server its address, for the log
-   * @param hangs runs when the server takes connections, but has long been silent
+   * @param server the address of the server, for the log
+   * @param hangs a callback that runs when the server takes connections, but has long been silent
    */
   ServerWatch(
       String server, Probe probe, Runnable hangs, Executor executor, LongSupplier nanoTime) {

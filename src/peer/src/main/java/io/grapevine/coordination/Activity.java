@@ -8,8 +8,8 @@ import java.time.Instant;
  *
  * @param minute the start of the minute
  * @param waiting the peak number of waiting jobs
- * @param finished jobs that ended, with any outcome
- * @param started single jobs that got their first worker
+ * @param finished the number of jobs that ended, with any outcome
+ * @param started the number of single jobs that got their first worker
  * @param waited the total time that the started jobs had waited
  */
 public record Activity(Instant minute, int waiting, int finished, int started, Duration waited) {}

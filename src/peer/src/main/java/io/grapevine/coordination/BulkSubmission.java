@@ -19,7 +19,7 @@ public sealed interface BulkSubmission {
   /**
    * No job was accepted.
    *
-   * @param index of the job that the reason is about; 0 if it is about them all
+   * @param index the index of the job that the reason is about; 0 if it is about them all
    */
   record Refused(int index, Submission reason) implements BulkSubmission {}
 }

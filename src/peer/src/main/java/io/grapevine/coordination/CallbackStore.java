@@ -20,7 +20,7 @@ public interface CallbackStore {
   /**
    * The callback of a finished job.
    *
-   * @param client that submitted the job
+   * @param client the client that submitted the job
    * @param receiver the host and port of the URL, which callbacks to one server have in common
    */
   record Entry(JobId job, String client, String receiver, CallbackStatus status) {
@@ -44,7 +44,7 @@ public interface CallbackStore {
    * of several peers that begin the same attempt, only one succeeds.
    *
    * @param attempts callbacks with the status that {@link CallbackStatus#attempted} has given
-   * @return those that the caller may send
+   * @return the callbacks that the caller may send
    */
   List<Entry> claim(List<Entry> attempts);
 

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * One entry of a {@link ChildList}.
  *
- * @param payload for a last step, its further arguments
- * @param options only those for time, attempts and requirements
+ * @param payload the payload of the child or, for a last step, its further arguments
+ * @param options the options of the child, limited to time, attempts and requirements
  * @param isLast whether this is the last step, which gets the results of the others
  * @param resultsIn the member of the last step's payload that gets those results; absent if they
  *     are the whole payload

@@ -127,8 +127,8 @@ public final class ChildList {
   }
 
   /**
-   * @param usualType for entries that name none
-   * @param from 0, or an earlier {@link #offset}
+   * @param usualType the work type for entries that name none
+   * @param from the position at which to start reading: 0, or an earlier {@link #offset}
    */
   public ChildList(Content list, WorkType usualType, long from) throws IOException {
     this.list = list;

@@ -32,7 +32,8 @@ public interface ChildPolicy {
   /**
    * Reports a parent whose outcome is stored.
    *
-   * @param signed that outcome with its worker's signature; absent if this peer cannot broadcast it
+   * @param signed the parent's outcome with its worker's signature; null if this peer cannot
+   *     broadcast it
    */
   void ended(List<JobEvent> history, @Nullable Outcome signed);
 }

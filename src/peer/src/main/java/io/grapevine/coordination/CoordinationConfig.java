@@ -10,12 +10,12 @@ import java.time.Duration;
  * @param maxTimeout the longest timeout that a client may request, and the default of stored jobs
  * @param maxAttempts the highest number of attempts that a client may request
  * @param policy how to choose a worker for a job without a policy
- * @param dialTimeout for dialling a worker and its answer to an award
+ * @param dialTimeout the timeout for dialling a worker and its answer to an award
  * @param lease how long a worker may be silent before its job is reassigned
- * @param queue limits of the jobs in memory
- * @param limits of the jobs in the store
- * @param mailboxCapacity events of one kind that may wait for the loop thread
- * @param drainLimit longest wait for running work when the peer stops
+ * @param queue the limits of the jobs in memory
+ * @param limits the limits of the jobs in the store
+ * @param mailboxCapacity the maximum number of events of one kind that may wait for the loop thread
+ * @param drainLimit the longest wait for running work when the peer stops
  */
 public record CoordinationConfig(
     Duration maxTimeout,

@@ -90,7 +90,7 @@ public interface CoordinationService {
   /**
    * Waits until the job is over, also if another peer on the same database runs it.
    *
-   * @param limit longest wait
+   * @param limit the longest wait
    * @return the state of the job then; empty if there is no such job
    * @throws InterruptedException if the caller is interrupted
    */
@@ -100,7 +100,8 @@ public interface CoordinationService {
    * Begins, changes or ends the {@link MachinePause} of this machine, and waits until that is
    * durable.
    *
-   * @param length from now, at most {@link MachinePause#MAX_LENGTH}; zero ends the pause
+   * @param length the length of the pause from now, at most {@link MachinePause#MAX_LENGTH}; zero
+   *     ends the pause
    * @return the number of jobs that ran here at that moment
    */
   int pause(Duration length) throws IOException;

@@ -11,7 +11,8 @@ import java.util.Optional;
  * The job at the bottom of a tree whose failure has failed the tree. It is looked up when a client
  * asks, because an outcome is gossiped, and so must not name files.
  *
- * @param name such as "child 4 (scene-3.txt) of child 2"
+ * @param name a description of the job's place in the tree, such as "child 4 (scene-3.txt) of child
+ *     2"
  */
 public record FailedPart(Job job, String name) {
   /**

@@ -56,7 +56,6 @@ public final class FilePlaces {
   /**
    * Saves the files of a value, and writes its JSON with their absolute paths in their places.
    *
-   * @return the paths
    * @throws IllegalArgumentException if a file has no place
    */
   public static Set<String> save(Content value, Destination destination, OutputStream json)

@@ -24,7 +24,7 @@ public interface JobFiles {
   /**
    * The bucket takes no files.
    *
-   * @param detail for an operator, with the bucket's URL and what to check
+   * @param detail a message for an operator, with the bucket's URL and what to check
    * @param isReadable whether its files can still be read, as when it is only full
    * @param mayBeOver whether calls are tried again, because a probe has passed
    */
@@ -64,14 +64,14 @@ public interface JobFiles {
    * The bytes of a client's files that retention may not delete, as of some seconds ago. Never
    * waits.
    */
-  long heldBytes(String client);
+  long neededBytes(String client);
 
   /** The same for all clients. */
-  long heldBytes();
+  long neededBytes();
 
   /** The bytes on this peer's disk that would give way to new jobs. Never waits. */
   long disposableBytes();
 
-  /** Adds to a client's held bytes until they are counted again. Never waits. */
+  /** Adds to a client's needed bytes until they are counted again. Never waits. */
   void charge(String client, long bytes);
 }

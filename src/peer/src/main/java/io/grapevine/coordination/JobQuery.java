@@ -17,19 +17,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * Conditions on jobs. An absent condition matches every job.
  *
- * @param statuses any of these; empty for all
+ * @param statuses the statuses to match, or empty for all
  * @param isRetried whether another job repeats it. Only the store knows that, and {@link #matches}
  *     ignores it
- * @param labels labels that the job must have, with these values
- * @param worker of the latest attempt
- * @param before only jobs older than this one: where the previous page ended
- * @param limit most jobs in the page, 1 to 1 000
- * @param scope which kind of job
- * @param caller only jobs that this client may use
- * @param isRetrying see {@link Job#isRetrying}
- * @param error see {@link Job#error}. The store does not know it, so a page may have fewer jobs
- *     than its limit
- * @param predecessor only jobs that run after this one
+ * @param labels the labels that the job must have, with these values
+ * @param worker the worker of the latest attempt
+ * @param before the job at which the previous page ended; only older jobs match
+ * @param limit the maximum number of jobs in the page, 1 to 1 000
+ * @param caller the client that asks; only jobs that it may use match
+ * @param isRetrying the required value of {@link Job#isRetrying}
+ * @param error the condition on {@link Job#error}. The store does not know it, so a page may have
+ *     fewer jobs than its limit
+ * @param predecessor a job that the matching jobs must run after
  */
 @RecordBuilder
 public record JobQuery(

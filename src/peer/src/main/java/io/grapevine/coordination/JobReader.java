@@ -34,7 +34,7 @@ public interface JobReader {
   JobFiles files();
 
   /** The logs of the attempts. */
-  JobLogs logs();
+  AttemptLogs logs();
 
   /** The job that retries the given job; empty if it has not been retried. */
   Optional<JobId> retriedBy(JobId id);

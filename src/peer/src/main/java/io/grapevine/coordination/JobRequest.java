@@ -22,9 +22,9 @@ import tools.jackson.databind.ser.std.ToStringSerializer;
 /**
  * A client's request for a job.
  *
- * @param client name of the client; quotas and idempotency keys are per client
- * @param idempotencyKey chosen by the client: the same key with the same request gives the same
- *     job; 1 to 255 characters
+ * @param client the name of the client; quotas and idempotency keys are per client
+ * @param idempotencyKey a key chosen by the client: the same key with the same request gives the
+ *     same job; 1 to 255 characters
  * @param defaults the attempts, backoff and attempt timeout to use where the options have none.
  *     They are not part of the idempotency fingerprint
  */

@@ -51,7 +51,7 @@ public interface JobRunner extends AutoCloseable {
    * Begins, changes or ends the owner's {@link MachinePause}, and waits until that is on the disk.
    * During a pause the runner is {@linkplain #offDuty off duty}, and gives its runs back.
    *
-   * @param length zero ends the pause
+   * @param length the length of the pause; zero ends the pause
    * @param grace the time in which a run may still finish
    */
   default void pause(Duration length, Duration grace) throws IOException {}

@@ -48,12 +48,12 @@ public interface JobStore extends JobReader, AutoCloseable {
    * waits for the disk. Entries of this job that are appended before the future is completed are
    * written after it, or fail.
    *
-   * @param key absent if the client gave none
+   * @param key the idempotency key, or null if the client gave none
    * @param award the second entry of the history, which is stored atomically with the first; absent
    *     if the job has to wait for a slot
-   * @return accepted when the job is durable and can be read; repeated or a conflict if the key is
-   *     known; failed with {@link StoreAccessException} when it cannot be kept, and with {@link
-   *     AwardRefusedException} when it was stored without its award
+   * @return a future with the answer: accepted when the job is durable and can be read; repeated or
+   *     a conflict if the key is known; failed with {@link StoreAccessException} when it cannot be
+   *     kept, and with {@link AwardRefusedException} when it was stored without its award
    */
   CompletableFuture<Submission> admit(
       JobEvent.Submitted event, @Nullable Key key, JobEvent.@Nullable Awarded award);
@@ -67,7 +67,7 @@ public interface JobStore extends JobReader, AutoCloseable {
   /**
    * Like {@link #enqueue}, for several jobs that are stored all or not at all.
    *
-   * @param keys one for each job, or none
+   * @param keys one idempotency key for each job, or an empty list
    * @return the id of each job, or of the job that has its unique key; empty if one of the
    *     idempotency keys was used before, so that nothing is stored
    */
@@ -82,7 +82,7 @@ public interface JobStore extends JobReader, AutoCloseable {
   /**
    * Gives up the claim on a job that has no worker, after all its entries. Never waits.
    *
-   * @param backoff for which no requester claims it; may be zero
+   * @param backoff the time for which no requester claims it; may be zero
    */
   CompletableFuture<Void> giveBack(JobId job, Duration backoff);
 
@@ -92,8 +92,9 @@ public interface JobStore extends JobReader, AutoCloseable {
   /**
    * The answer of {@link #admit} for a request with this key, if the key was used before.
    *
-   * @param request makes the repeated request's job with a given id. It stands in for a job that
-   *     has been deleted, of which the store knows only the id, the times and the status
+   * @param request a function that makes the repeated request's job with a given id. It stands in
+   *     for a job that has been deleted, of which the store knows only the id, the times and the
+   *     status
    */
   Optional<Submission> recall(Key key, Function<JobId, JobSpec> request);
 
@@ -101,10 +102,10 @@ public interface JobStore extends JobReader, AutoCloseable {
    * Adds entries to the history of one job, in one write. Never waits. Entries of one job are kept
    * in the order in which they were added.
    *
-   * @param result comes with the event that concludes the job
-   * @return completed when the entries are durable and can be read; failed with {@link
-   *     StoreAccessException} when they cannot be kept, also for a job that is finished or unknown
-   *     here
+   * @param result the job's result, which comes with the event that concludes the job
+   * @return a future that completes when the entries are durable and can be read. It fails with
+   *     {@link StoreAccessException} when they cannot be kept, also for a job that is finished or
+   *     unknown here
    */
   CompletableFuture<Void> appendAll(List<JobEvent> events, @Nullable Content result);
 
@@ -228,8 +229,8 @@ public interface JobStore extends JobReader, AutoCloseable {
   /**
    * The health of a store.
    *
-   * @param fault what clients are told; absent if it works
-   * @param detail for an operator: what is wrong and what to do; empty if it works
+   * @param fault the fault that is reported to clients, or null if the store works
+   * @param detail a message for an operator: what is wrong and what to do; empty if it works
    */
   record Health(@Nullable StoreFault fault, String detail) {
     public static final Health FINE = new Health(null, "");
@@ -244,8 +245,8 @@ public interface JobStore extends JobReader, AutoCloseable {
    * The idempotency key of a request.
    *
    * @param value the client and its key, so that another client cannot get the job
-   * @param fingerprint digest of everything else in the request, which differs if another request
-   *     has the same key
+   * @param fingerprint the digest of everything else in the request, which differs if another
+   *     request has the same key
    */
   record Key(String value, Digest fingerprint) {}
 }

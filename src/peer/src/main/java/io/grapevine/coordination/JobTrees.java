@@ -18,8 +18,8 @@ public interface JobTrees {
   /**
    * The children of one parent, without its last step.
    *
-   * @param total 0 until the list has been checked
-   * @param lastStep absent until it has been made
+   * @param total the number of children, or 0 until the list has been checked
+   * @param lastStep the id of the last step, or null until it has been created
    * @param firstFailed the child or last step whose failure becomes that of the parent
    * @param codeVersions for each type, how many children have ended with each version of the code
    */
@@ -42,7 +42,7 @@ public interface JobTrees {
   /**
    * What tells a child from its siblings.
    *
-   * @param number its place in its parent's list, from 1
+   * @param number the child's position in its parent's list, from 1
    * @param files the names of its first few files
    */
   record Part(int number, List<String> files) {}
@@ -50,10 +50,10 @@ public interface JobTrees {
   /**
    * A child that has ended.
    *
-   * @param place in its parent's list, from 1
-   * @param sequence in the order of the ends, from 1
-   * @param failure absent if it has succeeded
-   * @param result reads the result of a success
+   * @param place the child's position in its parent's list, from 1
+   * @param sequence the child's position in the order of completion, from 1
+   * @param failure the child's failure, or null if it has succeeded
+   * @param result a function that reads the result of a success
    */
   record Ended(
       JobId job, int place, int sequence, @Nullable Failure failure, Supplier<Content> result) {}

@@ -112,7 +112,7 @@ public final class JoinedResults implements AutoCloseable {
   /**
    * Returns the whole, for the store that has the results. Only its new blobs are in the scope.
    *
-   * @param arguments used only if the array is a member
+   * @param arguments the further arguments, used only if the array is a member
    */
   public Content finish(Content arguments) throws IOException {
     write("]");

@@ -78,7 +78,8 @@ public final class MachinePause {
   /**
    * Replaces the present pause durably.
    *
-   * @param length from now, at most {@link #MAX_LENGTH}; zero ends the pause
+   * @param length the length of the pause from now, at most {@link #MAX_LENGTH}; zero ends the
+   *     pause
    * @throws IOException if the file cannot be written; nothing has changed then
    */
   public synchronized void set(Duration length) throws IOException {

@@ -51,7 +51,7 @@ public interface NetworkEvents {
    * Delivers the outcomes of one envelope. The requester's signature has been verified, but the
    * signatures on the receipts may not have been.
    *
-   * @param outcomes at least one, in the order of the envelope
+   * @param outcomes at least one outcome, in the order of the envelope
    */
   void outcomesHeard(OutcomeEnvelope outcomes);
 

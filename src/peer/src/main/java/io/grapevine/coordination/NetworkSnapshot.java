@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The connections of a peer.
  *
- * @param addresses multiaddrs at which it can be dialled, each ending in {@code /p2p/…}
+ * @param addresses the multiaddrs at which it can be dialled, each ending in {@code /p2p/…}
  * @param reach the reachability of each peer that is connected or was dialled, and of this peer
  *     once it is known
  */
@@ -39,8 +39,8 @@ public record NetworkSnapshot(
   /**
    * One topic.
    *
-   * @param subscribers connected peers that listen
-   * @param mesh subscribers with which this peer exchanges whole messages
+   * @param subscribers the connected peers that listen
+   * @param mesh the subscribers with which this peer exchanges whole messages
    */
   public record Topic(String name, List<PeerId> subscribers, List<PeerId> mesh) {}
 }

@@ -81,7 +81,7 @@ public final class PeerNames {
   /**
    * Reads the stored names.
    *
-   * @param own name of this peer
+   * @param own the name of this peer
    */
   public PeerNames(PeerId self, String own, Archive archive) {
     this.self = self;
@@ -165,7 +165,7 @@ public final class PeerNames {
   /**
    * A peer announced its name.
    *
-   * @param name empty if it has none
+   * @param name the announced name, or empty if the peer has none
    */
   public synchronized void heard(PeerId peer, String name, @Nullable Instant at) {
     if (name.isEmpty()) {

@@ -19,8 +19,8 @@ public interface Queues {
   /**
    * Allows at most so many starts in any period of this length. Each attempt counts.
    *
-   * @param jobs 1 to {@value #MAX_JOBS}
-   * @param per from {@link #MIN_PER} to {@link #MAX_PER}
+   * @param jobs the number of starts per period, 1 to {@value #MAX_JOBS}
+   * @param per the length of the period, from {@link #MIN_PER} to {@link #MAX_PER}
    */
   record Rate(int jobs, Duration per) {
     public static final int MAX_JOBS = 1_000_000_000;
@@ -50,7 +50,7 @@ public interface Queues {
    * The jobs and the rules of one type. A batch counts as one job.
    *
    * @param waiting the jobs that are due and have no worker
-   * @param longestWait of those jobs; absent if there are none
+   * @param longestWait the longest wait among the waiting jobs, or null if there are none
    * @param dead the jobs that have failed, expired or were refused, and have not been retried
    */
   record State(
@@ -96,7 +96,7 @@ public interface Queues {
   /**
    * Sets what a worker earns for each job of this type that succeeds from now on.
    *
-   * @param reward 0 to 1 000 000
+   * @param reward the reward per job, 0 to 1 000 000
    */
   void setReward(WorkType type, long reward);
 

@@ -55,8 +55,8 @@ public record Retries(JobReader store) {
    *
    * @param changes the options for time and attempts that the retry of this job gets in place of
    *     its own
-   * @param submit submits a request, or throws if that is refused
-   * @return what that has returned for this job
+   * @param submit a function that submits a request, or throws if that is refused
+   * @return the value that {@code submit} returned for this job
    */
   public <T> T retry(Job dead, JobOptions changes, Function<JobRequest, T> submit)
       throws NotRetriedException {

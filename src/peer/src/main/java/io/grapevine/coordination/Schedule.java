@@ -10,13 +10,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Makes a job at each tick of a cron expression.
  *
- * @param definition absent if it is damaged in the store
+ * @param definition the cron expression and the job, or null if they are damaged in the store
  * @param nextRunAt the next tick; in the past if no requester was on at that time, or during a
  *     pause
- * @param plannedAt when it was last put or moved on
+ * @param plannedAt when the schedule was last stored or advanced to its next tick
  * @param lastJob the latest job that it has made; absent before the first
- * @param lastStatus of that job, also after the job was deleted
- * @param skips absent if no tick has been skipped
+ * @param lastStatus the status of the last job, also after the job was deleted
+ * @param skips the skipped ticks, or null if there are none
  */
 public record Schedule(
     Id id,
@@ -31,7 +31,7 @@ public record Schedule(
   /**
    * Each client has its own names.
    *
-   * @param name 1 to 63 letters, digits and {@code . _ -}
+   * @param name a name of 1 to 63 letters, digits and {@code . _ -}
    */
   public record Id(String name, String client) {}
 
@@ -55,7 +55,7 @@ public record Schedule(
   /**
    * The ticks that have made no job.
    *
-   * @param reason of the latest one, as a sentence
+   * @param reason the reason for the latest skip, as a sentence
    */
   public record Skips(long count, Instant latestAt, String reason) {}
 

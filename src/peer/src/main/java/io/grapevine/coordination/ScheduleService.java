@@ -23,8 +23,8 @@ public interface ScheduleService {
    * Adds or replaces a schedule of the job's client. If the job differs from the previous one, and
    * that has not started, it is cancelled.
    *
-   * @param name for which {@link Schedule#isName} holds
-   * @param isPaused null to leave that as it is
+   * @param name a name for which {@link Schedule#isName} holds
+   * @param isPaused whether the schedule is paused, or null to leave that unchanged
    */
   PutResult put(
       String name, Cron cron, JobRequest job, Schedule.Origin origin, @Nullable Boolean isPaused);
@@ -40,7 +40,8 @@ public interface ScheduleService {
   /**
    * Makes a job now, also during a pause, and leaves the next tick as it is.
    *
-   * @return empty if there is an {@link #obstacle}, or the previous job is unfinished
+   * @return the new job, or empty if there is an {@link #obstacle}, or the previous job is
+   *     unfinished
    */
   Optional<Job> run(Schedule schedule);
 

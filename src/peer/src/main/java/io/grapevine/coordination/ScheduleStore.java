@@ -16,7 +16,7 @@ public interface ScheduleStore {
    * expression and the zone are the same.
    *
    * @param template the submission of the schedule's job
-   * @param isPaused null to leave that as it is
+   * @param isPaused whether the schedule is paused, or null to leave that unchanged
    */
   void put(
       Schedule.Id id,
@@ -34,8 +34,8 @@ public interface ScheduleStore {
   /**
    * Schedules in the order of their names and clients.
    *
-   * @param client only those of this client; null for all
-   * @param after only those that come after this one
+   * @param client the client whose schedules are listed, or null for all clients
+   * @param after the schedule after which the list starts
    */
   List<Schedule> list(@Nullable String client, Schedule.Id after, int limit);
 
@@ -54,7 +54,7 @@ public interface ScheduleStore {
    * A summary of the schedules that are not paused.
    *
    * @param nextRunAt the earliest tick; {@link Instant#MAX} if there is none
-   * @param stuck how many have skipped their last two ticks
+   * @param stuck how many schedules have skipped their last two ticks
    */
   record Outlook(Instant nextRunAt, int stuck) {}
 
@@ -63,9 +63,9 @@ public interface ScheduleStore {
   /**
    * What one tick does to a schedule.
    *
-   * @param next the tick after it
-   * @param job absent if it makes none
-   * @param skips absent if it skips no tick
+   * @param next the time of the following tick
+   * @param job the submission of the tick's job, or null if the tick creates none
+   * @param skips the skipped ticks, or null if there are none
    */
   record Tick(
       Instant now,

@@ -15,8 +15,9 @@ public interface SharedStore {
   /**
    * Reports the changes that other requesters make, on a thread of the store.
    *
-   * @param changed gets each job that has new entries in its history
-   * @param missed is called when reports may have been lost, as after an outage of the database
+   * @param changed a callback that gets each job that has new entries in its history
+   * @param missed a callback that is called when reports may have been lost, as after an outage of
+   *     the database
    */
   default void watch(Consumer<JobId> changed, Runnable missed) {}
 }

@@ -36,7 +36,7 @@ public interface StoredQueue {
    * Why a job waits in the store.
    *
    * @param dueAt when a job that waits for its time is due
-   * @param predecessors those that are still unfinished
+   * @param predecessors the predecessors that are still unfinished
    */
   record Wait(Reason reason, long lane, Instant dueAt, List<JobId> predecessors) {}
 

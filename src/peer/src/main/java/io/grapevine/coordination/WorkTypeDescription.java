@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * The description of a work type.
  *
  * @param description one or two sentences
- * @param payloadSchema JSON Schema (draft 2020-12) of the payload, as text
+ * @param payloadSchema the JSON Schema (draft 2020-12) of the payload, as text
  * @param example a valid payload, as JSON text; null if the handler gives none
  */
 public record WorkTypeDescription(

@@ -38,7 +38,7 @@ public record Diagnosis(Cause cause, String message, String advice) {
   /**
    * Tries the addresses of a machine, which takes five seconds at most.
    *
-   * @param addresses plain TCP, at least one
+   * @param addresses at least one plain TCP address
    */
   public static Diagnosis of(String name, List<Multiaddr> addresses) {
     // Among addresses that fail in the same way, one in a local subnet tells the most.

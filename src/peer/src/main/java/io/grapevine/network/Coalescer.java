@@ -34,8 +34,8 @@ final class Coalescer<T> {
   private long dueAt = System.nanoTime();
 
   /**
-   * @param interval maps the size of a batch to the minimum delay before the next one. A full batch
-   *     ignores the delay
+   * @param interval a function that maps the size of a batch to the minimum delay before the next
+   *     one. A full batch ignores the delay
    */
   Coalescer(Executor threads, IntFunction<Duration> interval, Consumer<List<T>> send) {
     this.threads = threads;

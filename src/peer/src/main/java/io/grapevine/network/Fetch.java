@@ -77,7 +77,7 @@ final class Fetch {
   }
 
   /**
-   * @param scope takes the blobs that come
+   * @param scope the scope that stores the incoming blobs
    */
   Fetch(
       NetworkContext context,
@@ -97,7 +97,7 @@ final class Fetch {
   /**
    * Begins on a thread of its own.
    *
-   * @param size of the whole content, as its award or receipt says
+   * @param size the size of the whole content, as its award or receipt says
    */
   void start(String mediaType, Bytes manifest, long size, Duration lease) {
     Thread fetching =

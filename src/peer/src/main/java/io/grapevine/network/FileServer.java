@@ -94,8 +94,9 @@ final class FileServer {
    *
    * @param mayWait whether this is the payload of a held job. That waits for the transfer ahead of
    *     it, which is needed sooner
-   * @param heartbeat runs now and then while a transfer waits for that, or for this peer's store
-   * @param unreadable is told if this peer cannot read a blob during a transfer
+   * @param heartbeat a callback that runs periodically while a transfer waits for the one ahead of
+   *     it, or for this peer's store
+   * @param unreadable a callback that is told if this peer cannot read a blob during a transfer
    */
   Ticket share(
       PeerId peer,

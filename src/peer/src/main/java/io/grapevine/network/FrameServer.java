@@ -36,9 +36,9 @@ public final class FrameServer implements StreamHandler {
   /**
    * Creates a server that passes each frame to the handler.
    *
-   * @param maxFrame longest frame, in bytes
-   * @param framesPerSecond average rate of one stream
-   * @param maxSilence longest wait for a frame
+   * @param maxFrame the longest frame, in bytes
+   * @param framesPerSecond the average rate of one stream
+   * @param maxSilence the longest wait for a frame
    */
   public FrameServer(
       int maxFrame,

@@ -203,7 +203,7 @@ final class IncomingAttempts {
   /**
    * Ends all attempts.
    *
-   * @param deadline until which last messages may be written, by {@link System#nanoTime}
+   * @param deadline the time until which last messages may be written, by {@link System#nanoTime}
    */
   void close(long deadline) {
     closed = true;

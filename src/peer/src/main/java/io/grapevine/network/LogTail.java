@@ -29,7 +29,7 @@ final class LogTail {
   private long end;
 
   /**
-   * @param send sends the new lines if the requester is connected
+   * @param send a callback that sends the new lines if the requester is connected
    */
   LogTail(Runnable send) {
     this.send = send;

@@ -7,7 +7,7 @@ import java.util.Set;
 /**
  * Limits for the exchange with other peers.
  *
- * @param folder takes the files that arrive
+ * @param folder the folder for the files that arrive
  * @param allowedWorkers the only peers that may work for this one; empty for all
  * @param keepsLedger whether this peer wants the outcomes of all jobs
  */

@@ -103,7 +103,7 @@ final class OutgoingAttempts {
   /**
    * Ends all attempts.
    *
-   * @param deadline until which last messages may be written, by {@link System#nanoTime}
+   * @param deadline the time until which last messages may be written, by {@link System#nanoTime}
    */
   void close(long deadline) {
     attempts.values().forEach(OutgoingAttempt::detach);

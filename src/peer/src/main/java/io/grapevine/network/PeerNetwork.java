@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 /**
  * The libp2p stack of one peer.
  *
- * @param discovery empty for a stack that does not look for peers
+ * @param discovery the peer discovery, or empty for a stack that does not look for peers
  */
 public record PeerNetwork(Swarm host, GossipService gossip, Optional<Discovery> discovery)
     implements AutoCloseable {

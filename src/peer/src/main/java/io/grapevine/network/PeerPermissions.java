@@ -37,7 +37,7 @@ public final class PeerPermissions implements AutoCloseable {
   private volatile Set<PeerId> instances = Set.of();
 
   /**
-   * @param store reads the peers with a lease; null if a lease does not matter
+   * @param store a function that reads the peers with a lease; null if a lease does not matter
    */
   public PeerPermissions(
       PeerId self, NetworkMembers members, @Nullable Supplier<List<PeerId>> store) {

@@ -26,7 +26,8 @@ interface WorkLink {
   /**
    * Reads the next content of the last frame, which is not empty.
    *
-   * @param onArrival runs for each part, since a content may take longer than a lease
+   * @param onArrival a callback that runs for each part, since a content may take longer than a
+   *     lease
    */
   Bytes readContent(int size, Runnable onArrival) throws IOException;
 

@@ -120,7 +120,7 @@ final class WorkStream {
   /**
    * A message that is not sent yet.
    *
-   * @param receipt present for a result
+   * @param receipt the statement for the receipt if the message is a result, otherwise null
    */
   private record Waiting(
       Channel channel,

@@ -74,8 +74,8 @@ public interface WorkContext {
    * Reports progress to the client. Call it as often as you like: only the latest report is sent, a
    * few times a second.
    *
-   * @param percent limited to 0 to 100
-   * @param message for people; shortened to 200 characters
+   * @param percent the percentage done, limited to 0 to 100
+   * @param message a human-readable message; shortened to 200 characters
    */
   void progress(int percent, String message);
 

@@ -68,8 +68,8 @@ public final class WorkFailedException extends RuntimeException {
    * Sets the minimum pause before this worker gets the job again. Other workers may try
    * immediately. A shorter pause than the usual one has no effect.
    *
-   * @param pause at most a day; a longer one is shortened. With {@link #unreachable}, a day means
-   *     that no job waits for this worker
+   * @param pause the length of the pause, at most a day; a longer one is shortened. With {@link
+   *     #unreachable}, a day means that no job waits for this worker
    */
   public WorkFailedException after(Duration pause) {
     failure =

@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.Activity;
+import io.grapevine.coordination.AttemptLogs;
 import io.grapevine.coordination.BulkSubmission;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationService.Cancellation;
 import io.grapevine.coordination.CoordinationService.Watch;
-import io.grapevine.coordination.JobLogs;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobReader;
@@ -78,7 +78,7 @@ public final class FakeCoordinationService
   private @Nullable RuntimeException laterFault;
   private Duration lastWait = Duration.ZERO;
   private long ids;
-  private JobLogs logs = new StubJobLogs() {};
+  private AttemptLogs logs = new StubJobLogs() {};
 
   /** Forgets everything. */
   public synchronized void reset() {
@@ -158,12 +158,12 @@ public final class FakeCoordinationService
   }
 
   /** The logs to be shown. */
-  public synchronized void keep(JobLogs kept) {
+  public synchronized void keep(AttemptLogs kept) {
     logs = kept;
   }
 
   @Override
-  public synchronized JobLogs logs() {
+  public synchronized AttemptLogs logs() {
     return logs;
   }
 

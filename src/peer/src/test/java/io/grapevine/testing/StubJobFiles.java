@@ -48,12 +48,12 @@ public interface StubJobFiles extends JobFiles {
   }
 
   @Override
-  default long heldBytes(String client) {
+  default long neededBytes(String client) {
     return 0;
   }
 
   @Override
-  default long heldBytes() {
+  default long neededBytes() {
     return 0;
   }
 

@@ -1,12 +1,12 @@
 package io.grapevine.testing;
 
-import io.grapevine.coordination.JobLogs;
+import io.grapevine.coordination.AttemptLogs;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.LogPiece;
 import java.util.Optional;
 
-/** A base for doubles of {@link JobLogs}, with the answers of an empty store. */
-public interface StubJobLogs extends JobLogs {
+/** A base for doubles of {@link AttemptLogs}, with the answers of an empty store. */
+public interface StubJobLogs extends AttemptLogs {
   @Override
   default void append(AttemptId attempt, LogPiece piece) {}
 

@@ -1,7 +1,7 @@
 package io.grapevine.testing;
 
+import io.grapevine.coordination.AttemptLogs;
 import io.grapevine.coordination.JobFiles;
-import io.grapevine.coordination.JobLogs;
 import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.SharedStore;
@@ -46,7 +46,7 @@ public interface StubJobReader extends JobReader {
   }
 
   @Override
-  default JobLogs logs() {
+  default AttemptLogs logs() {
     return new StubJobLogs() {};
   }
 

@@ -3,7 +3,7 @@ package io.grapevine.job;
 /**
  * Identifies one award of a job to one worker.
  *
- * @param number counts from 1
+ * @param number the number of the award within its job, counted from 1
  */
 public record AttemptId(JobId job, int number) {
   /**

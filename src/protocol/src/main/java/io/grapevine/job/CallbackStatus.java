@@ -6,11 +6,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The delivery state of a job's callback (webhook).
  *
- * @param attempts requests that were begun, including one that is under way
- * @param lastAttemptAt when the latest one began; absent before the first
+ * @param attempts the number of requests that were begun, including one that is under way
+ * @param lastAttemptAt when the latest attempt began; null before the first
  * @param lastError why the latest finished attempt failed, for people; absent if none did or the
  *     callback is delivered
- * @param nextAttemptAt present exactly if the job has ended and the callback is pending
+ * @param nextAttemptAt when the next attempt is due; present exactly if the job has ended and the
+ *     callback is pending
  */
 public record CallbackStatus(
     State state,
@@ -40,7 +41,7 @@ public record CallbackStatus(
   /**
    * Begins an attempt.
    *
-   * @param retryAt when the next one is due if no result is recorded, as after a crash
+   * @param retryAt when the next attempt is due if no result is recorded, as after a crash
    */
   public CallbackStatus attempted(Instant now, Instant retryAt) {
     return new CallbackStatus(State.PENDING, attempts + 1, now, lastError, retryAt);

@@ -6,7 +6,7 @@ import java.util.regex.Pattern;
 /**
  * A client of a peer. Each peer names its own clients, so a name is unique only within one peer.
  *
- * @param name of its key, or {@code oidc:} and the subject of its token
+ * @param name the name of its key, or {@code oidc:} and the subject of its token
  * @param peer the peer that gave it the name
  */
 public record Client(String name, PeerId peer) {

@@ -6,8 +6,9 @@ import io.grapevine.job.data.WellFormedText;
  * Limits how many jobs of one client with the same key are released at once, for example to one for
  * each customer. A job holds its key from its release to its outcome, also during a backoff.
  *
- * @param key 1 to {@value #MAX_KEY_LENGTH} characters
- * @param limit the job waits while this many other jobs hold the key; 1 to {@value #MAX_LIMIT}
+ * @param key a key of 1 to {@value #MAX_KEY_LENGTH} characters
+ * @param limit the number of other jobs holding the key at which the job has to wait; 1 to {@value
+ *     #MAX_LIMIT}
  */
 public record Concurrency(String key, int limit) {
   public static final int MAX_KEY_LENGTH = 255;

@@ -15,8 +15,8 @@ import java.util.stream.Stream;
  * <p>A value that is one file has no body. Its media type, bytes and digest are those of the file,
  * so most readers need not tell it from a raw body.
  *
- * @param mediaType as in RFC 9110 section 8.3, at most 255 characters
- * @param digest of the bytes alone; see {@link #fingerprint}
+ * @param mediaType the media type, as in RFC 9110 section 8.3, at most 255 characters
+ * @param digest the digest of the bytes alone; see {@link #fingerprint}
  */
 public record Content(String mediaType, Bytes bytes, Digest digest, FileList files) {
   /** Media type of JSON. */

@@ -9,13 +9,14 @@ import org.jspecify.annotations.Nullable;
  * Why a job or an attempt did not succeed.
  *
  * @param code the machine-readable cause
- * @param detail for people: what happened and what to do; at most 2 000 characters
+ * @param detail a message for people: what happened and what to do; at most 2 000 characters
  * @param retryable whether the same request may succeed later, or at another worker
  * @param retryAfter the delay that the failed worker asks for, from 1 ms to a day; absent if it
  *     asks for none
- * @param stackTrace of the handler; absent unless that wants its requester to store it
- * @param schema present if the handler has not run, because the payload does not fit the worker's
- *     {@linkplain #SCHEMA_ATTRIBUTE version of the schema}; at most 64 characters
+ * @param stackTrace the stack trace of the handler, or null unless the handler wants its requester
+ *     to store it
+ * @param schema the worker's {@linkplain #SCHEMA_ATTRIBUTE version of the schema} if the handler
+ *     has not run because the payload does not fit it, otherwise null; at most 64 characters
  */
 public record Failure(
     FailureCode code,

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  * @param place the JSON pointer (RFC 6901) of the null that stands for it in the body, with at most
  *     1 000 characters. It is empty if the file is the whole value
  * @param name a {@linkplain #baseName base name}, so it is safe to resolve against a folder
- * @param mediaType 1 to 255 printable ASCII characters
+ * @param mediaType the media type, 1 to 255 printable ASCII characters
  */
 public record FileEntry(String place, String name, String mediaType, Blob blob) {
   /** The name of bytes that were no file. */

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state of a job after all entries of its history. Immutable: each entry gives a new job.
  *
- * @param outcome absent until the job is over
- * @param finishedAt absent until the job is over
+ * @param outcome how the job ended, or null until it is over
+ * @param finishedAt when the job ended, or null until it is over
  * @param isParent whether it has a list of children
  */
 public record Job(
@@ -233,19 +233,21 @@ public record Job(
   /**
    * The state of an attempt.
    *
-   * @param number what handlers and people see. Unlike the id, it leaves out the earlier awards
-   *     that certainly never started
+   * @param number the attempt number that handlers and people see. Unlike the id, it leaves out the
+   *     earlier awards that certainly never started
    * @param bids the workers that were considered, the chosen one first
    * @param startedAt when the worker confirmed, or was given up although it may have begun; absent
    *     otherwise
-   * @param endedAt absent while the attempt is open
-   * @param end absent while the attempt is open
-   * @param detail more about the end, for people; may be empty
+   * @param endedAt when the attempt ended, or null while it is open
+   * @param end how the attempt ended, or null while it is open
+   * @param detail a human-readable explanation of the end; may be empty
    * @param progress the latest report of the handler, also after the end; absent before the first
-   * @param progressAt when that report came
-   * @param stackTrace of the handler, if it has failed with one
-   * @param codeVersion of the code that has run it; absent before the end, and if it has none
-   * @param lapse present while the attempt is open and its contact is not {@link Contact#HEARD}
+   * @param progressAt when the latest progress report arrived
+   * @param stackTrace the stack trace of the handler, if it has failed with one
+   * @param codeVersion the version of the code that has run it; null before the end, and if it has
+   *     none
+   * @param lapse the latest change of contact, present while the attempt is open and its contact is
+   *     not {@link Contact#HEARD}
    */
   public record Attempt(
       AttemptId id,

@@ -87,7 +87,7 @@ public sealed interface JobEvent {
    * A slot was chosen; its worker is dialled.
    *
    * @param reservation the reservation id of the slot
-   * @param token lets a successor of this requester continue the attempt
+   * @param token the token that lets a successor of this requester continue the attempt
    * @param slot the offer and the bid that won the slot
    * @param bids the workers that were considered, this one first; at most {@value Job#MAX_BIDS}
    * @param held whether the job is short, and may wait at the worker for that slot
@@ -136,7 +136,7 @@ public sealed interface JobEvent {
    * An attempt is over.
    *
    * @param verdict the failure that the worker reported; absent if the work did not fail
-   * @param codeVersion of the code that has run it; absent if its worker has named none
+   * @param codeVersion the version of the code that has run it; null if its worker has named none
    */
   record AttemptEnded(
       JobId job,

@@ -47,7 +47,7 @@ public record JobId(UUID value) implements Comparable<JobId> {
    * Composes an id with bits of its requester's peer id.
    *
    * @param counter the 12 bits behind the time
-   * @param random 38 bits of it are used
+   * @param random a random number, of which 38 bits are used
    */
   public static JobId of(PeerId requester, long epochMillis, long counter, long random) {
     long rest = random & ((1L << HINT_SHIFT) - 1);

@@ -19,31 +19,32 @@ import org.jspecify.annotations.Nullable;
  * What a client chooses for a job besides its type and payload. The value is read once and carried
  * whole, from the request to the store. Each option needs a line in {@link OptionRules}.
  *
- * @param timeout for the whole job, from when it first becomes due to its outcome; absent in a
- *     request for the default of the requester
+ * @param timeout the timeout for the whole job, from when it first becomes due to its outcome; null
+ *     in a request for the default of the requester
  * @param labels the client's own names and values, for lists; in the order of the names
  * @param maxAttempts how many workers may be tried; absent in a request for the default of the
  *     requester
  * @param delivery whether a started attempt may be followed by another
- * @param requirements asked of the worker
  * @param policy how to choose the worker; absent for the policy of the requester
- * @param priority among the jobs of its requester
- * @param attemptTimeout longest time for one attempt; absent for no limit but the job's own
- * @param workers the only ones that may have the job, in the order of their ids; empty for any
- * @param preferredWorker gets the job if it has a free slot, even if others would be faster
- * @param readers clients that may use the job besides its submitter; absent for none
+ * @param priority the job's priority among the jobs of its requester
+ * @param attemptTimeout the longest time for one attempt; null for no limit but the job's own
+ * @param workers the only workers that may have the job, in the order of their ids; empty for any
+ * @param preferredWorker the worker that gets the job if it has a free slot, even if others would
+ *     be faster
+ * @param readers the clients that may use the job besides its submitter; null for none
  * @param callback the URL that is notified when the job has ended; absent for none
- * @param runAt the job starts no earlier; absent for now
- * @param delay the same, counted from the submission. The requester sets {@code runAt} from it
+ * @param runAt the earliest time at which the job may start, or null for now
+ * @param delay the time until the job may start, counted from the submission. The requester sets
+ *     {@code runAt} from it
  * @param backoff the pauses between attempts; absent for short ones, and none before a fail-over
- * @param concurrency absent for no limit
- * @param after jobs and batches that must succeed before this one starts; absent for none
- * @param afterAny jobs and batches that must have ended, with whatever outcome; absent for none
- * @param uniqueKey while a job of the same client, type and key has had no award, no other one is
- *     created; absent for none
+ * @param concurrency the concurrency key and its limit, or null for no limit
+ * @param after the jobs and batches that must succeed before this one starts; null for none
+ * @param afterAny the jobs and batches that must have ended, with whatever outcome; null for none
+ * @param uniqueKey the deduplication key, or null for none. While a job of the same client, type
+ *     and key has had no award, no other one is created
  * @param payloadFrom the job whose result becomes the payload, and which must therefore succeed
  *     first; absent for none
- * @param trace of the submitter; absent if it had none
+ * @param trace the trace of the submitter, or null if it had none
  * @param retryOf the finished job that this one repeats. Only the requester sets it
  */
 @RecordBuilder

@@ -7,12 +7,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * A job as its requester has accepted it. It does not change after the submission.
  *
- * @param id chosen by the requester
- * @param type which handler is needed
+ * @param id the id chosen by the requester
  * @param payload the handler's input
- * @param options those of the client, completed with the defaults of the requester
+ * @param options the options of the client, completed with the defaults of the requester
  * @param parent the job or batch whose child this is; absent for one that a client has submitted
- * @param client name of the client that submitted the job, or the root of its tree
+ * @param client the name of the client that submitted the job, or the root of its tree
  */
 public record JobSpec(
     JobId id,

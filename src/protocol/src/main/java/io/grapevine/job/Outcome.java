@@ -7,12 +7,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * How a job ended. Each job has one outcome, which is published to all peers.
  *
- * @param status a final one
- * @param worker that delivered, or whose failure was final; absent if no worker had the job last
- * @param attempts number of awards
- * @param failure absent exactly on success
- * @param receipt signed by the worker; present with a result, and for the list of a parent whose
- *     children have failed
+ * @param status the final status of the job
+ * @param worker the worker that delivered the result, or whose failure was final; null if no worker
+ *     had the job last
+ * @param attempts the number of awards
+ * @param failure why the job did not succeed; null exactly if it succeeded
+ * @param receipt the receipt signed by the worker; present with a result, and for the list of a
+ *     parent whose children have failed
  * @param reward what the worker has earned by the rules of the queue; a record, and no payment
  */
 public record Outcome(

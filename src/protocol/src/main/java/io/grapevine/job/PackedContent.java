@@ -122,7 +122,7 @@ public final class PackedContent {
   /**
    * Unpacks the content. A small list or body is read at once, and all else when it is needed.
    *
-   * @param others has the blobs that have not come with the manifest
+   * @param others the source of the blobs that have not come with the manifest
    */
   public Content unpack(String mediaType, Blob.Source others) {
     Blob.Source all =

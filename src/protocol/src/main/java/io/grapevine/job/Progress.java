@@ -5,8 +5,8 @@ import io.grapevine.job.data.WellFormedText;
 /**
  * The progress of a handler.
  *
- * @param percent 0 to 100
- * @param message for people; may be empty, shortened to 200 characters
+ * @param percent the percentage done, 0 to 100
+ * @param message a human-readable message; may be empty, shortened to 200 characters
  */
 public record Progress(int percent, String message) {
   private static final int MAX_MESSAGE_LENGTH = 200;

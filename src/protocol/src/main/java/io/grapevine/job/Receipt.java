@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * verify the requester's statement.
  *
  * @param worker the signer
- * @param result digest of the result, with the key from the award
+ * @param result the digest of the result, with the key from the award
  * @param envelope the signed form, as the worker sent it. It may hold the receipts of other jobs,
  *     too, so it takes no part in equality. The history of a job does not keep it, and has an empty
  *     one

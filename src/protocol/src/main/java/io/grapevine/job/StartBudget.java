@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param resumedAgo the time since the latest pause ended; absent if none has
  * @param starts how many attempts may begin now, unless the queue is paused
- * @param maxStarts the same after a whole period without a start; {@link #UNLIMITED} without a rate
- *     limit
- * @param reward for each job that succeeds
+ * @param maxStarts how many attempts may begin after a whole period without a start; {@link
+ *     #UNLIMITED} without a rate limit
+ * @param reward the reward for each job that succeeds
  */
 public record StartBudget(
     boolean isPaused, @Nullable Duration resumedAgo, int starts, int maxStarts, long reward) {

@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
  * The trace context that one system sends to the next: the {@code traceparent} of W3C Trace Context
  * (section 3.2), in version 00.
  *
- * @param text exactly 55 characters
+ * @param text the value of the {@code traceparent} header, exactly 55 characters
  * @param baggage the header of W3C Baggage; empty if there is none, or if it is not up to 8 192
  *     printable ASCII characters
  */
@@ -44,7 +44,7 @@ public record TraceParent(String text, String baggage) {
    * Parses a {@code traceparent} header. If its version is unknown, only the fields of version 00
    * are used, as the specification requires.
    *
-   * @return empty if it is malformed
+   * @return the trace context, or empty if the header is malformed
    */
   public static Optional<TraceParent> parse(String text) {
     if (text.length() < LENGTH || text.length() > MAX_LENGTH) {

@@ -5,9 +5,9 @@ import java.time.Duration;
 /**
  * The resources that an attempt used, by the worker's own account.
  *
- * @param runTime from start to end of the handler
- * @param payloadSize size of the payload in bytes
- * @param resultSize size of the result in bytes
+ * @param runTime the time from start to end of the handler
+ * @param payloadSize the size of the payload in bytes
+ * @param resultSize the size of the result in bytes
  */
 public record Usage(Duration runTime, long payloadSize, long resultSize) {
   /**

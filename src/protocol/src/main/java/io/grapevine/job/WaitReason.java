@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a job waits for.
  *
- * @param workers that the job waits for, the soonest first
- * @param refusals of workers that know the work type and cannot do the job
- * @param waiting number of waiting jobs of this kind, this one included
+ * @param workers the workers that the job waits for, the soonest first
+ * @param refusals the refusals of workers that know the work type and cannot do the job
+ * @param waiting the number of waiting jobs of this kind, this one included
  * @param pausedFor how much longer a limit stops all jobs of this kind; absent if none does
  */
 public record WaitReason(
@@ -31,7 +31,7 @@ public record WaitReason(
   /**
    * A worker that may get the job.
    *
-   * @param freeIn expected time until one of its jobs ends; absent if it is not known
+   * @param freeIn the expected time until one of its jobs ends; null if it is not known
    */
   public record AwaitedWorker(PeerId id, @Nullable Duration freeIn) {}
 

@@ -5,8 +5,8 @@ import java.util.regex.Pattern;
 /**
  * The name of a kind of work. It is part of a gossip topic, so few characters are allowed.
  *
- * @param name 1 to 64 lower-case letters, digits, dots and hyphens; starts and ends with a letter
- *     or digit
+ * @param name a name of 1 to 64 lower-case letters, digits, dots and hyphens; starts and ends with
+ *     a letter or digit
  */
 public record WorkType(String name) implements Comparable<WorkType> {
   private static final Pattern NAME = Pattern.compile("[a-z0-9]([a-z0-9.-]{0,62}[a-z0-9])?");

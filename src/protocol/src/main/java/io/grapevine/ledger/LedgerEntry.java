@@ -6,10 +6,11 @@ import java.time.Instant;
 /**
  * An outcome in this peer's ledger.
  *
- * @param sequence grows from 1 in the order in which this peer received the outcomes
- * @param receivedAt by this peer's clock
- * @param envelope number of the signed envelope that has the outcome
- * @param place of the outcome in that envelope, from 0
+ * @param sequence the sequence number, which grows from 1 in the order in which this peer received
+ *     the outcomes
+ * @param receivedAt when the outcome arrived, by this peer's clock
+ * @param envelope the number of the signed envelope that has the outcome
+ * @param place the position of the outcome in that envelope, from 0
  * @param conflicting whether the requester had stated another outcome of the same job before. Such
  *     an entry is evidence and is not counted in any total
  */

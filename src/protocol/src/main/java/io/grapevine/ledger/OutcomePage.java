@@ -6,7 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A page of outcomes, the newest first.
  *
- * @param next to be passed as {@link OutcomeQuery#before} for the next page; absent on the last one
+ * @param next the cursor to pass as {@link OutcomeQuery#before} for the next page, or null on the
+ *     last page
  */
 public record OutcomePage(List<LedgerEntry> outcomes, @Nullable Long next) {
   /**

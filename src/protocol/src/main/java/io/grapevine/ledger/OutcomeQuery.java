@@ -9,9 +9,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Conditions on outcomes. An absent condition matches everything.
  *
- * @param before only entries with a smaller sequence number; {@code Long.MAX_VALUE} for the newest
- * @param limit most outcomes in the page, 1 to 1 000
- * @param since received at that time or later
+ * @param before the exclusive upper bound of the sequence numbers; {@code Long.MAX_VALUE} for the
+ *     newest
+ * @param limit the maximum number of outcomes in the page, 1 to 1 000
+ * @param since the earliest time of receipt that matches
  */
 public record OutcomeQuery(
     long before,

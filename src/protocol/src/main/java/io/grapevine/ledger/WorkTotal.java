@@ -9,10 +9,10 @@ import java.time.Duration;
  * count.
  *
  * @param peer the worker or the requester
- * @param jobs with a receipt
- * @param runTime of the handlers
- * @param payloadBytes received by workers
- * @param resultBytes returned by workers
+ * @param jobs the number of jobs with a receipt
+ * @param runTime the total run time of the handlers
+ * @param payloadBytes the number of payload bytes received by workers
+ * @param resultBytes the number of result bytes returned by workers
  */
 public record WorkTotal(
     PeerId peer, long jobs, Duration runTime, long payloadBytes, long resultBytes) {

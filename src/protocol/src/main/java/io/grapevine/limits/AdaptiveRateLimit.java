@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * refused. That rate holds for a while and then rises with each call, until the service refuses
  * again or the limit disappears. Not thread-safe.
  *
- * @param <K> identifies a call
+ * @param <K> the type of the key that identifies a call
  */
 public final class AdaptiveRateLimit<K> {
   /** The number of recent calls that are remembered. */

@@ -5,8 +5,7 @@ import java.time.Duration;
 /**
  * An exponential back-off: each delay is twice as long as the one before, up to a limit.
  *
- * @param delay before the next try
- * @param maxDelay longest delay
+ * @param delay the delay before the next try
  */
 public record Backoff(Duration delay, Duration maxDelay) {
   public Backoff next() {

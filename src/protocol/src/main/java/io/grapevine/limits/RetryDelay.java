@@ -21,7 +21,7 @@ public final class RetryDelay {
    * The delay for work that has hit a rate limit. It grows with the time already waited, so work
    * that is always refused makes way for other work and is tried only about a hundred times a week.
    *
-   * @param waited since the work first met a limit
+   * @param waited the time since the work first met a limit
    */
   public static Duration atLimit(Duration asked, Duration waited, Duration timeLeft) {
     Duration more = min(waited.dividedBy(8), timeLeft.minus(asked).dividedBy(2));

@@ -20,9 +20,9 @@ import java.util.List;
 /**
  * An invitation to the private network, as one line to copy. It is as secret as a password.
  *
- * @param inviter who is dialled first
- * @param addresses of the inviter, without its id, at most {@value #MAX_ADDRESSES}
- * @param version of Grapevine at the inviter
+ * @param inviter the inviting peer, which is dialled first
+ * @param addresses the addresses of the inviter, without its id, at most {@value #MAX_ADDRESSES}
+ * @param version the version of Grapevine at the inviter
  */
 public record Invitation(
     PreSharedKey key, PeerId inviter, List<Multiaddr> addresses, Ticket ticket, String version) {

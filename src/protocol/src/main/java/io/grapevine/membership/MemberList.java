@@ -154,7 +154,7 @@ public final class MemberList {
   /**
    * The list of a new network.
    *
-   * @param nonce random; tells two networks of one founder apart
+   * @param nonce a random value that distinguishes two networks of one founder
    */
   public static MemberList found(KeyPair founder, Digest nonce) {
     return found(founder, 0, nonce);
@@ -308,7 +308,7 @@ public final class MemberList {
   /**
    * This list with a further member or pool, or with other rights for one.
    *
-   * @param nonce unpredictable; {@link #admittedWith} finds the member by it
+   * @param nonce an unpredictable value, by which {@link #admittedWith} finds the member
    * @throws MembershipException if the author may not do this, or has no room left
    */
   public MemberList admit(KeyPair author, PeerId peer, Rights rights, Digest nonce)

@@ -8,7 +8,7 @@ import java.util.stream.Collectors;
 /**
  * What an admission allows. A full member may do everything. A worker only gets jobs of its types.
  *
- * @param types at most {@value #MAX_TYPES}; empty for a full member
+ * @param types the allowed work types, at most {@value #MAX_TYPES}; empty for a full member
  * @param pool the name of a pool, which admits any number of such workers; empty for one machine
  * @param mayReturnChildren whether it may answer a job with children of its types, and so choose
  *     payloads for other machines; always true for a full member

@@ -83,9 +83,9 @@ final class Credit {
   /**
    * Learns from a success.
    *
-   * @param seconds from the award to the result
-   * @param mayHaveWaited whether these may include a wait for a slot, so that they can only show
-   *     the link to be faster
+   * @param seconds the time in seconds from the award to the result
+   * @param mayHaveWaited whether the seconds may include a wait for a slot, so that they can only
+   *     show the link to be faster
    * @return the seconds that the job would have taken with a free slot
    */
   double succeeded(Slot used, Usage usage, double seconds, boolean mayHaveWaited) {

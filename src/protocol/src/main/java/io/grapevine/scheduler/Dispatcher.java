@@ -151,7 +151,8 @@ final class Dispatcher {
    * An offer that was published.
    *
    * @param first the job at the head of the queue for which it was made
-   * @param recipients absent until gossip has reported them
+   * @param recipients the number of peers that the offer was sent to, or null until gossip has
+   *     reported it
    */
   private record Asked(Kind kind, JobId first, Instant at, @Nullable Integer recipients) {
     Asked sentTo(int peers) {
@@ -416,7 +417,7 @@ final class Dispatcher {
   /**
    * Serves some kinds in the order of the queue.
    *
-   * @param unserved gets the first job of each kind that found no slot
+   * @param unserved the map that receives the first job of each kind that found no slot
    */
   private void serve(Set<Kind> kinds, Map<Kind, JobId> unserved, Instant now) {
     Set<Kind> claiming = new LinkedHashSet<>();

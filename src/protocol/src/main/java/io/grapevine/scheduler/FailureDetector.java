@@ -83,9 +83,10 @@ final class FailureDetector {
   record Loss(Attempt attempt, AttemptEnd end, String detail, boolean mayHaveStarted) {}
 
   /**
-   * @param clock gives the time of the event that the scheduler is handling
-   * @param deadline gives the end of the job's time, which limits every wait
-   * @param mayStartAgain tells whether the work could be repeated if its open attempt were lost
+   * @param clock a function that gives the time of the event that the scheduler is handling
+   * @param deadline a function that gives the end of the job's time, which limits every wait
+   * @param mayStartAgain a function that tells whether the work could be repeated if its open
+   *     attempt were lost
    */
   FailureDetector(
       JobSpec spec,

@@ -114,8 +114,8 @@ final class JobAttempts implements WaitingJob {
   /**
    * A job without attempts.
    *
-   * @param dueAt when its timeout started
-   * @param finished runs when the job leaves this scheduler
+   * @param dueAt when the job's timeout started
+   * @param finished a callback that runs when the job leaves this scheduler
    */
   JobAttempts(
       JobSpec spec,

@@ -390,7 +390,8 @@ final class KnownWorker {
    * An attempt is over. If its award was never sent, its credit is free again.
    *
    * @param validFor how long its slot is reserved for the next one; zero if it is not
-   * @return its stopwatch, which the caller closes; absent if the attempt had ended before
+   * @return the attempt's stopwatch, which the caller closes; absent if the attempt had ended
+   *     before
    */
   @Nullable Stopwatch ended(AwardToken award, Slot slot, Duration validFor, Instant now) {
     saidBusy = false;
@@ -477,7 +478,7 @@ final class KnownWorker {
    * Expected seconds from the award to the result. They are more than usual if most of its current
    * runs take longer, so a machine that slows down is noticed before it has delivered.
    *
-   * @param usual for all workers of this kind; 0 if it is not known
+   * @param usual the usual time in seconds for all workers of this kind; 0 if it is not known
    */
   double expectedSeconds(double usual, Instant now) {
     return Math.max(
@@ -544,7 +545,7 @@ final class KnownWorker {
    * How many more jobs the worker can finish within this time. A job that is overdue is assumed to
    * need as long again as it is overdue.
    *
-   * @param each expected seconds of a job
+   * @param each the expected duration of one job in seconds
    */
   double jobsWithin(double seconds, double each, Instant now) {
     if (credit.isHolding(running.size())) {

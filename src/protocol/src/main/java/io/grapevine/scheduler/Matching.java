@@ -83,8 +83,9 @@ final class Matching {
   /**
    * An eligible worker, with its estimates for one job.
    *
-   * @param seconds until the result, once the job has a slot
-   * @param cost these seconds, up to {@link #PREFERENCE} times if it misses soft requirements
+   * @param seconds the time in seconds until the result, once the job has a slot
+   * @param cost the seconds, multiplied by up to {@link #PREFERENCE} if the worker misses soft
+   *     requirements
    */
   private record Option(KnownWorker worker, boolean isFree, double seconds, double cost) {}
 
@@ -93,7 +94,7 @@ final class Matching {
   /**
    * Decides for one requester.
    *
-   * @param workDone seconds of work that each worker has done for any requester
+   * @param workDone the seconds of work that each worker has done for any requester
    */
   Matching(SelectionPolicy defaultPolicy, ToDoubleFunction<PeerId> workDone) {
     this.defaultPolicy = defaultPolicy;
@@ -114,10 +115,10 @@ final class Matching {
    * Chooses the worker for a job.
    *
    * @param registry the workers for this kind of job
-   * @param waiting number of waiting jobs of this kind, this one included
+   * @param waiting the number of waiting jobs of this kind, this one included
    * @param askedAt when an offer was published to which more answers can come; the far past if all
    *     have come
-   * @return empty if the job has to wait, or is better off if it waits
+   * @return the choice, or empty if the job has to wait, or is better off if it waits
    */
   Optional<Choice> choose(
       WaitingJob job, WorkerRegistry registry, int waiting, Instant askedAt, Instant now) {
@@ -171,8 +172,8 @@ final class Matching {
    * finish it first. That is done only when no worker has a slot to bid, and the others would not
    * have emptied the queue by then.
    *
-   * @param waiting number of waiting jobs of this kind, this one included
-   * @return empty if the job has to wait here
+   * @param waiting the number of waiting jobs of this kind, this one included
+   * @return the choice, or empty if the job has to wait here
    */
   Optional<Choice> chooseHolder(WaitingJob job, WorkerRegistry registry, int waiting, Instant now) {
     JobSpec spec = job.spec();

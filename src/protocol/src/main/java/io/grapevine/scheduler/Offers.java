@@ -134,7 +134,8 @@ final class Offers {
    * Notes the next offer, and returns its sample.
    *
    * @param capable the number of peers that announce the work type; 0 if none is known
-   * @param start of this requester's samples; absent if the offer names its workers
+   * @param start the start position of this requester's samples; absent if the offer names its
+   *     workers
    */
   Sample ask(int waiting, int capable, OptionalInt start, Instant now) {
     boolean isRepeated = jobs > 0;

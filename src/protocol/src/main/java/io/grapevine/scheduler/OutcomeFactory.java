@@ -91,7 +91,7 @@ final class OutcomeFactory {
   /**
    * The next retry would begin after the job's deadline.
    *
-   * @param wait until a worker may try the job again
+   * @param wait the time until a worker may try the job again
    */
   Outcome retryTooLate(Duration wait, Duration timeLeft) {
     String detail =
@@ -224,7 +224,7 @@ final class OutcomeFactory {
   /**
    * The deadline passed, and no worker could or would do the job.
    *
-   * @param recipients peers that got the latest offer
+   * @param recipients the number of peers that got the latest offer
    */
   Outcome refused(Collection<Refusal> refusals, int recipients) {
     return refusals.isEmpty()

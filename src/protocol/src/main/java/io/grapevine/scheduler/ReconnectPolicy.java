@@ -8,12 +8,13 @@ import java.time.Duration;
  * Time limits of a requester that tries to reach a worker that may have the job, after a lost
  * connection or a restart.
  *
- * @param limit shortest search after a restart
+ * @param limit the shortest search after a restart
  * @param lossLimit how long a worker that has closed its connection is dialled before the job may
  *     move; never longer than the rest of the lease
- * @param delay before a dial that follows a failed one; doubles each time up to {@code maxDelay}
- * @param maxDelay longest such delay
- * @param grace time to ask for a result after a restart, even if the job's time is over by then
+ * @param delay the delay before a dial that follows a failed one; doubles each time up to {@code
+ *     maxDelay}
+ * @param maxDelay the longest such delay
+ * @param grace the time to ask for a result after a restart, even if the job's time is over by then
  */
 public record ReconnectPolicy(
     Duration limit, Duration lossLimit, Duration delay, Duration maxDelay, Duration grace) {

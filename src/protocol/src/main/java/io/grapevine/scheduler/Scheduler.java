@@ -126,9 +126,9 @@ public final class Scheduler {
   /**
    * A scheduler without jobs.
    *
-   * @param random draws the secret tokens of awards
-   * @param workDone seconds of work that each worker has done for any requester
-   * @param capable number of peers that announce a work type; 0 if none is known
+   * @param random the source of randomness for the secret tokens of awards
+   * @param workDone the seconds of work that each worker has done for any requester
+   * @param capable the number of peers that announce a work type; 0 if none is known
    * @param isAnnounced whether a peer announces the type of a kind, and attributes that meet its
    *     requirements
    */
@@ -165,7 +165,7 @@ public final class Scheduler {
   /**
    * Handles one event.
    *
-   * @param now never earlier than at the call before
+   * @param now the current time, which must not be earlier than in the previous call
    * @return the effects, to be carried out in this order
    */
   public List<SchedulerEffect> handle(SchedulerEvent event, Instant now) {
@@ -324,7 +324,7 @@ public final class Scheduler {
   }
 
   /**
-   * @param dueAt when its timeout began
+   * @param dueAt when the job's timeout began
    */
   private JobAttempts addJob(JobSpec spec, Instant dueAt) {
     JobAttempts job =
@@ -642,7 +642,8 @@ public final class Scheduler {
   /**
    * Continues a job after a start, a take-over or a claim, unless it is active already.
    *
-   * @param place in the queue; absent for one behind the other jobs of its client
+   * @param place the job's place in the queue, or null to put it behind the other jobs of its
+   *     client
    */
   private void recovered(SchedulerEvent.Recovered job, FairQueue.@Nullable Place place) {
     JobId id = job.history().getFirst().job();

@@ -10,12 +10,13 @@ import java.time.Duration;
  *
  * @param self the requester
  * @param policy how to choose a worker for a job without a policy
- * @param dialTimeout for dialling a worker and its answer to the award
+ * @param dialTimeout the timeout for dialling a worker and its answer to the award
  * @param lease the least time for which a worker may be silent
  * @param reconnect how long to redial a worker that may still have a job
- * @param queue limits of the jobs in memory
+ * @param queue the limits of the jobs in memory
  * @param durable whether jobs survive the end of the process
- * @param maxWrites entries that may wait for the store before new jobs are rejected
+ * @param maxWrites the maximum number of entries that may wait for the store before new jobs are
+ *     rejected
  */
 public record SchedulerConfig(
     PeerId self,

@@ -36,8 +36,8 @@ public sealed interface SchedulerEffect {
    * one job are written in the order of their numbers. Those that follow each other among the
    * effects should share a commit.
    *
-   * @param write numbers the entries of all jobs, from 1
-   * @param result comes with the entry that concludes a job
+   * @param write the sequence number of the write among those of all jobs, from 1
+   * @param result the job's result, which comes with the entry that concludes a job
    */
   record Write(long write, JobEvent event, @Nullable Content result) implements SchedulerEffect {}
 
@@ -53,7 +53,8 @@ public sealed interface SchedulerEffect {
    *
    * @param sample the job for which the matching has chosen the workers
    * @param awards whether any job may be awarded in the store
-   * @param maxPayloadSize in bytes; larger jobs move to the lane {@link Lanes#oversized}
+   * @param maxPayloadSize the maximum payload size in bytes; larger jobs move to the lane {@link
+   *     Lanes#oversized}
    */
   record Claim(
       long lane,
@@ -67,8 +68,8 @@ public sealed interface SchedulerEffect {
     /**
      * The entries that award the job at this place of the claim.
      *
-     * @return empty if the scheduler has to look at the job itself, as for a retry. That job and
-     *     those behind it are claimed without awards, so that they keep their order
+     * @return the entries, or empty if the scheduler has to look at the job itself, as for a retry.
+     *     That job and those behind it are claimed without awards, so that they keep their order
      */
     public List<JobEvent> award(int place, SchedulerEvent.Recovered stored) {
       Grant grant = grants.get(place);
@@ -101,7 +102,7 @@ public sealed interface SchedulerEffect {
    * Give up the claim on a job without a worker, which keeps its place in its lane. It is numbered
    * and answered like a {@link Write}.
    *
-   * @param backoff for which no requester claims the job; may be zero
+   * @param backoff the time for which no requester claims the job; may be zero
    */
   record GiveBack(long write, JobId job, Duration backoff) implements SchedulerEffect {}
 
@@ -126,11 +127,11 @@ public sealed interface SchedulerEffect {
    *
    * @param reservation the reservation id of the slot
    * @param waiting how many more jobs wait for which this worker could reserve slots
-   * @param timeout for the dial and the worker's answer together
-   * @param timeLeft for the attempt
+   * @param timeout the timeout for the dial and the worker's answer together
+   * @param timeLeft the time left for the attempt
    * @param lease how long the worker may be silent
    * @param mayWait whether the worker may hold the job if no slot is free
-   * @param number of the attempt, as its handler sees it
+   * @param number the number of the attempt, as its handler sees it
    */
   record Dial(
       JobSpec job,

@@ -43,8 +43,8 @@ public sealed interface SchedulerEvent {
     /**
      * One lane.
      *
-     * @param first its first job, of whose payload only the size is known
-     * @param jobs its length, up to {@link WaitReason#MAX_COUNTED}
+     * @param first the lane's first job, of whose payload only the size is known
+     * @param jobs the lane's length, up to {@link WaitReason#MAX_COUNTED}
      */
     public record Count(long lane, JobSpec first, int jobs) {}
   }
@@ -52,8 +52,8 @@ public sealed interface SchedulerEvent {
   /**
    * The answer to {@link SchedulerEffect.Claim}.
    *
-   * @param jobs that belong to this requester now, in the order of their lane. The history of an
-   *     awarded one ends with its award
+   * @param jobs the jobs that belong to this requester now, in the order of their lane. The history
+   *     of an awarded one ends with its award
    * @param rest what is left in the lane
    */
   record Claimed(long lane, List<Recovered> jobs, Rest rest) implements SchedulerEvent {
@@ -96,8 +96,10 @@ public sealed interface SchedulerEvent {
   /**
    * Gossip sent an offer.
    *
-   * @param recipients peers that it was sent to, this one included if it does such work
-   * @param subscribers connected peers that subscribe to such work, likewise
+   * @param recipients the number of peers that it was sent to, this one included if it does such
+   *     work
+   * @param subscribers the number of connected peers that subscribe to such work, plus this one if
+   *     it does such work
    */
   record OfferPublished(long offer, int recipients, int subscribers) implements SchedulerEvent {}
 
@@ -119,8 +121,10 @@ public sealed interface SchedulerEvent {
   /**
    * The store has an unfinished job for this requester: after a start, a take-over or a claim.
    *
-   * @param cancellation applies before the job can get a worker; absent if none is stored
-   * @param timeLeft of the job's timeout, which may be negative; present only after a claim
+   * @param cancellation a stored cancellation, which applies before the job can get a worker; null
+   *     if none is stored
+   * @param timeLeft the remainder of the job's timeout, which may be negative; present only after a
+   *     claim
    */
   record Recovered(
       List<JobEvent> history, @Nullable CancelRequested cancellation, @Nullable Duration timeLeft)
@@ -135,9 +139,9 @@ public sealed interface SchedulerEvent {
   /**
    * The answer to {@link SchedulerEffect.ReadHistories}.
    *
-   * @param jobs that were asked for
-   * @param histories of them; one that is missing is not in the store, or belongs to another
-   *     requester
+   * @param jobs the jobs that were asked for
+   * @param histories the histories of those jobs; one that is missing is not in the store, or
+   *     belongs to another requester
    */
   record HistoriesRead(Set<JobId> jobs, Map<JobId, List<JobEvent>> histories)
       implements SchedulerEvent {}
@@ -224,7 +228,7 @@ public sealed interface SchedulerEvent {
      * The handler failed, or the worker gives the job back.
      *
      * @param started whether the worker says that the handler had started
-     * @param slotFor as for {@link ResultReceived}
+     * @param slotFor how long the slot is reserved for the next award; zero if it is not
      */
     record WorkFailed(AttemptId attempt, Failure failure, boolean started, Duration slotFor)
         implements AttemptEvent {}

@@ -149,7 +149,7 @@ final class AdaptiveLimit {
   /**
    * Begins with one run for each processor.
    *
-   * @param processors at least 1
+   * @param processors the number of processors, at least 1
    */
   AdaptiveLimit(int processors) {
     this.processors = processors;
@@ -197,7 +197,7 @@ final class AdaptiveLimit {
   /**
    * A run has succeeded.
    *
-   * @param busy slots of the machine in use, this one included
+   * @param busy the number of slots of the machine in use, this one included
    * @param isFull whether no slot is free
    */
   void succeeded(Instant startedAt, double seconds, int busy, boolean isFull, Instant now) {

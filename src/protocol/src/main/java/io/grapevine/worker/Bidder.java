@@ -512,7 +512,7 @@ final class Bidder {
   /**
    * An award has come for this bid: it uses a slot that is reserved for it, or a free one.
    *
-   * @param waiting jobs that still wait at the requester
+   * @param waiting the number of jobs that still wait at the requester
    * @return false if no slot is free
    */
   boolean award(Reservation bid, int waiting) {

@@ -22,8 +22,9 @@ final class Capacity {
   private final SortedMap<WorkType, Integer> used = new TreeMap<>();
 
   /**
-   * @param processors first limit of types without a fixed one
-   * @param limits for each type; 0 if it has no fixed one
+   * @param processors the number of processors, which is the initial limit of types without a fixed
+   *     one
+   * @param limits the limit for each type; 0 if it has no fixed one
    */
   Capacity(int processors, int sharedSlots, Map<WorkType, Integer> limits) {
     this.sharedSlots = sharedSlots;

@@ -52,8 +52,8 @@ final class HeldJobs {
    * A job that waits.
    *
    * @param since when its award came
-   * @param until when it goes back
-   * @param payload absent until it has come
+   * @param until when the job is returned to its requester
+   * @param payload the payload, or null until it has arrived
    */
   record Held(
       WorkerEvent.AwardReceived award,
@@ -121,7 +121,7 @@ final class HeldJobs {
   /**
    * Notes news of a job's payload.
    *
-   * @param payload absent while it is still on its way
+   * @param payload the payload, or null until it has arrived
    */
   void payloadArrived(Assignment assignment, @Nullable Content payload) {
     Held job = jobs.get(assignment);

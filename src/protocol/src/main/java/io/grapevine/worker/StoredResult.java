@@ -8,7 +8,7 @@ import java.time.Instant;
 /**
  * Describes a result that is kept.
  *
- * @param digest its {@linkplain io.grapevine.job.Content#fingerprint fingerprint}
+ * @param digest the result's {@linkplain io.grapevine.job.Content#fingerprint fingerprint}
  * @param size the bytes of its row, which has no files
  * @param since when the handler returned it
  */

@@ -64,7 +64,8 @@ public final class Worker {
   /**
    * A worker without reservations and attempts.
    *
-   * @param random for the ids of reservations; must not repeat what it gave before a restart
+   * @param random the source of randomness for the ids of reservations; must not repeat what it
+   *     gave before a restart
    */
   public Worker(PeerId self, WorkerConfig config, RandomGenerator random) {
     context = new WorkerContext(self, config);
@@ -77,7 +78,7 @@ public final class Worker {
   /**
    * Processes one event, after everything that was due by now.
    *
-   * @param now never earlier than at the call before
+   * @param now the current time, which must not be earlier than in the previous call
    * @return the effects, to be carried out in this order
    * @throws IllegalStateException if the worker finds that it uses more slots than it has
    */
@@ -119,8 +120,9 @@ public final class Worker {
   /**
    * How busy the worker is.
    *
-   * @param cpu share of the processors in use; a value outside 0 to 1 is replaced by the nearest
-   * @param memory share of the memory in use, likewise
+   * @param cpu the share of the processors in use; a value outside 0 to 1 is replaced by the
+   *     nearest
+   * @param memory the share of the memory in use, also clamped to the range 0 to 1
    */
   public Load load(double cpu, double memory) {
     return bidder.load(cpu, memory);

@@ -13,17 +13,18 @@ import org.jspecify.annotations.Nullable;
  * Settings of a worker.
  *
  * @param processors how many jobs that compute can run at once
- * @param sharedSlots for all types without a concurrency together; 0 gives them adaptive limits
- * @param concurrency number of attempts at once for each work type, or 0; the worker does no other
- *     types
+ * @param sharedSlots the number of slots shared by all types without a concurrency; 0 gives them
+ *     adaptive limits
+ * @param concurrency the number of attempts at once for each work type, or 0; the worker does no
+ *     other types
  * @param reservation how long a slot is reserved for a requester that does not use it
- * @param maxPayloadSize largest payload, in bytes
+ * @param maxPayloadSize the largest payload, in bytes
  * @param resultRetention how long a result is kept that is not acknowledged
- * @param maxResults number of such results; the oldest is removed first
+ * @param maxResults the maximum number of unacknowledged results; the oldest is removed first
  * @param allowedRequesters the only peers and clients that may send work; empty for all
- * @param attributes attributes that clients can require
- * @param maxResultsDisk most bytes of such results on disk, without their files; the oldest are
- *     removed first
+ * @param attributes the attributes that clients can require
+ * @param maxResultsDisk the maximum number of bytes of such results on disk, without their files;
+ *     the oldest are removed first
  */
 public record WorkerConfig(
     int processors,

@@ -38,9 +38,9 @@ public sealed interface WorkerEffect {
   /**
    * Start the handler.
    *
-   * @param limit longest run time; the handler is interrupted then
-   * @param submitter absent if the requester names none
-   * @param number of the attempt, as the handler sees it
+   * @param limit the longest run time; the handler is interrupted then
+   * @param submitter the client that submitted the job, or null if the requester names none
+   * @param number the number of the attempt, as the handler sees it
    */
   record StartRun(
       Assignment assignment,
@@ -79,7 +79,7 @@ public sealed interface WorkerEffect {
    * Deliver a failure.
    *
    * @param started whether the handler was started
-   * @param slotFor as for {@link SendResult}
+   * @param slotFor how long the slot is reserved for the next award; zero if it is not
    */
   record SendFailure(Assignment assignment, Failure failure, boolean started, Duration slotFor)
       implements ToRequester {}

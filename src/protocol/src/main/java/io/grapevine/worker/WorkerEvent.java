@@ -23,9 +23,8 @@ public sealed interface WorkerEvent {
   /**
    * A requester asks for slots.
    *
-   * @param cpu share of the processors in use, 0 to 1
-   * @param memory share of the memory in use, 0 to 1
-   * @param readiness readiness of the handler for such jobs
+   * @param cpu the share of the processors in use, 0 to 1
+   * @param memory the share of the memory in use, 0 to 1
    */
   record OfferReceived(Offer offer, double cpu, double memory, Readiness readiness)
       implements WorkerEvent {}
@@ -33,12 +32,12 @@ public sealed interface WorkerEvent {
   /**
    * A requester presents an award.
    *
-   * @param waiting jobs that wait at the requester for further slots of this kind
-   * @param timeLeft for the handler, from its start
+   * @param waiting the number of jobs that wait at the requester for further slots of this kind
+   * @param timeLeft the time left for the handler, from its start
    * @param lease how long the requester waits for a sign of life
-   * @param submitter name of the client, for which the requester vouches; absent if it names none
+   * @param submitter the name of the client, for which the requester vouches; null if it names none
    * @param mayWait whether the worker may hold the job until a slot is free
-   * @param number of the attempt, as its handler sees it
+   * @param number the number of the attempt, as its handler sees it
    */
   record AwardReceived(
       Assignment assignment,

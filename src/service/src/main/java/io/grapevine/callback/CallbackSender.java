@@ -94,7 +94,7 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
   /**
    * Creates a sender that sends nothing before {@link #start}.
    *
-   * @param webhooks is closed with the sender
+   * @param webhooks the webhook client, which is closed with the sender
    */
   public CallbackSender(CallbackStore store, WebhookClient webhooks, InstantSource clock) {
     this.store = store;

@@ -60,8 +60,9 @@ public final class WebhookClient implements AutoCloseable {
   private final InstantSource clock;
 
   /**
-   * @param tls the trust for https receivers
-   * @param secrets gives the signing secret for the name of a client, as {@code whsec_} and Base64
+   * @param tls the TLS context that decides which https servers are trusted
+   * @param secrets a function that gives the signing secret for the name of a client, as {@code
+   *     whsec_} and Base64
    */
   public WebhookClient(
       TargetPolicy policy,

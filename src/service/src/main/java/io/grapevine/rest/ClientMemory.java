@@ -33,7 +33,7 @@ public final class ClientMemory {
   private long free;
 
   /**
-   * @param maxWait longest wait of {@link #await}
+   * @param maxWait the longest wait of {@link #await}
    */
   public ClientMemory(long bytes, Duration maxWait) {
     this.free = bytes;

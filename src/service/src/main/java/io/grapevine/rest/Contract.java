@@ -35,7 +35,7 @@ public final class Contract {
   /**
    * Returns the contract as YAML, including its comments.
    *
-   * @param serverPath at which the client sees this peer
+   * @param serverPath the path at which the client sees this peer
    */
   static String yaml(String serverPath) {
     return TEXT.replace("- url: /\n", "- url: " + serverPath + "\n");
@@ -52,7 +52,7 @@ public final class Contract {
    * The names of a call's query parameters, sorted.
    *
    * @param path a template such as {@code /api/v1/jobs/{id}}
-   * @return empty if the contract does not have the call
+   * @return the names, or empty if the contract does not have the call
    */
   static Optional<Set<String>> queryParameters(String method, String path) {
     return TREE.path("paths")

@@ -86,7 +86,7 @@ public final class DashboardService {
   /**
    * Starts the web server. Closing the result leaves the peer running.
    *
-   * @param beans finds the peer's objects by their types
+   * @param beans a function that finds the peer's objects by their types
    */
   public static Closeable start(Map<String, Object> settings, Function<Class<?>, Object> beans)
       throws IOException {

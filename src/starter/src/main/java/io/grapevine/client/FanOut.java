@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * A child may have requirements and options for time and attempts; any other option fails the job.
  *
  * @param children jobs that were not submitted, at most 100 000
- * @param lastStep absent if there is none
+ * @param lastStep the job that gets the results of the children, or null if there is none
  * @param resultsIn the member of the last step's payload that gets the results; absent if they are
  *     the whole payload
  */

@@ -65,7 +65,7 @@ public interface JobBuilder {
    * gives that job's id. In a transaction the duplicate gets an id of its own, and is cancelled
    * after the commit. A job with predecessors cannot have a unique key.
    *
-   * @param key 1 to 255 characters
+   * @param key a key of 1 to 255 characters
    */
   JobBuilder uniqueKey(String key);
 
@@ -125,7 +125,7 @@ public interface JobBuilder {
    * same {@code spring.application.name} share their keys. Of two open transactions with one key,
    * only one gets a job that runs.
    *
-   * @param key 1 to 255 characters
+   * @param key a key of 1 to 255 characters
    */
   JobBuilder idempotencyKey(String key);
 
@@ -136,8 +136,8 @@ public interface JobBuilder {
    * Stores a schedule that submits this job at each tick, in place of one with the same name. That
    * is not part of the caller's transaction.
    *
-   * @param name 1 to 63 letters, digits and {@code . _ -}
-   * @param cron as in {@link JobHandler#cron}
+   * @param name a name of 1 to 63 letters, digits and {@code . _ -}
+   * @param cron a cron expression, as in {@link JobHandler#cron}
    * @throws JobRejectedException if the job has an option that decides when it runs
    */
   void schedule(String name, String cron, ZoneId zone);

@@ -102,7 +102,7 @@ public interface JobClient {
   /**
    * Submits jobs in one commit, or with the caller's transaction, and returns their ids in order.
    *
-   * @param jobs at most 1 000, from {@link #job}, and without idempotency keys
+   * @param jobs at most 1 000 jobs, from {@link #job}, and without idempotency keys
    * @throws JobRejectedException if one is not accepted; outside a transaction, none is stored then
    */
   List<JobId> submitAll(List<JobBuilder> jobs);
@@ -147,7 +147,7 @@ public interface JobClient {
    * Lets at most so many attempts of a type start in any period, at all instances on this store
    * together.
    *
-   * @param period from 100 ms to 366 days
+   * @param period the length of the period, from 100 ms to 366 days
    */
   void limitRate(String type, int attempts, Duration period);
 

@@ -32,8 +32,8 @@ public interface JobContext {
   /**
    * Reports progress. Only the latest report is sent, a few times a second.
    *
-   * @param percent from 0 to 100
-   * @param message for people; shortened to 200 characters
+   * @param percent the percentage done, from 0 to 100
+   * @param message a human-readable message; shortened to 200 characters
    */
   void progress(int percent, String message);
 

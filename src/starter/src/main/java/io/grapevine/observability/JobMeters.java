@@ -90,7 +90,7 @@ public final class JobMeters implements CoordinationListener {
   private final Map<PeerId, String> machineOfPeer = new BoundedMap<>(PeerNames.MAX_SIZE);
 
   /**
-   * @param store identifies the store, and is the same at all its requesters
+   * @param store the id of the store, which is the same at all its requesters
    * @param known work types that always have a tag value of their own; of all others the first
    *     {@value #MAX_OTHER_TYPES} have one, and the rest is counted as {@code other}
    */

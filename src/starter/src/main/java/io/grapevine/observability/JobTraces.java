@@ -43,7 +43,7 @@ public final class JobTraces implements CoordinationListener, JobTracing {
   private final Map<Assignment, TraceParent> awards = new BoundedMap<>(MAX_AWARDS);
 
   /**
-   * @param log gets the events of jobs within their spans
+   * @param log the listener that gets the events of jobs within their spans
    */
   public JobTraces(Spans spans, CoordinationListener log) {
     this.spans = spans;

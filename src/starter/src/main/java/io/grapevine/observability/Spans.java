@@ -22,7 +22,7 @@ public final class Spans {
   private final Propagator propagator;
 
   /**
-   * @param propagator reads and writes W3C Trace Context
+   * @param propagator the propagator that reads and writes W3C Trace Context
    */
   public Spans(Tracer tracer, Propagator propagator) {
     this.tracer = tracer;

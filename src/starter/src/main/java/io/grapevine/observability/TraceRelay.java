@@ -27,7 +27,8 @@ public final class TraceRelay implements CoordinationListener, JobTracing {
       Collections.synchronizedMap(new BoundedMap<>(JobTraces.MAX_AWARDS));
 
   /**
-   * @param submitter returns the trace context of the request that the calling thread serves
+   * @param submitter a function that returns the trace context of the request that the calling
+   *     thread serves
    */
   public TraceRelay(Supplier<Optional<TraceParent>> submitter) {
     this.submitter = submitter;

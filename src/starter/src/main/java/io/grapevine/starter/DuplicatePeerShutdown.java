@@ -16,7 +16,7 @@ public final class DuplicatePeerShutdown {
   private final Runnable stop;
 
   /**
-   * @param stop runs on a thread of its own, so it may wait for the peer to drain
+   * @param stop a callback that runs on a thread of its own, so it may wait for the peer to drain
    */
   public DuplicatePeerShutdown(Peer peer, Runnable stop) {
     this.peer = peer;

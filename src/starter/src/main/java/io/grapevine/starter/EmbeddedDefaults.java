@@ -78,8 +78,8 @@ final class EmbeddedDefaults implements Closeable {
   private Closeable directory = () -> {};
 
   /**
-   * @param dataSource of the application; absent if it has none, or no primary one
-   * @param qualified the one that is marked for the store; absent if there is none
+   * @param dataSource the data source of the application; null if it has none, or no primary one
+   * @param qualified the data source that is marked for the store; null if there is none
    */
   EmbeddedDefaults(
       Environment environment, @Nullable DataSource dataSource, @Nullable DataSource qualified)

@@ -45,7 +45,7 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
   /**
    * A job of a transaction. It may have been rolled back to a savepoint that Spring does not know.
    *
-   * @param afterCommit tells the store of the job
+   * @param afterCommit a callback that tells the store of the job
    */
   record Added(JobEvent.Submitted entry, JobStore.@Nullable Key key, Runnable afterCommit) {}
 

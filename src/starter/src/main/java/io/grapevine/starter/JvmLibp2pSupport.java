@@ -36,7 +36,7 @@ final class JvmLibp2pSupport {
    * Checks the settings before the peer has created a private network that it could not use.
    *
    * @param keyFile the file of the peer's identity
-   * @param given tells the settings that the operator gave from the defaults
+   * @param given the resolver that distinguishes the operator's settings from the defaults
    * @throws StartupException if the adapter is missing, or with all reasons why it cannot start
    */
   static void check(

@@ -18,7 +18,7 @@ import io.grapevine.network.NetworkObserver;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.observability.GrapevineMeter;
 import io.grapevine.observability.HostGauges;
-import io.grapevine.observability.JobLog;
+import io.grapevine.observability.JobEventLogger;
 import io.grapevine.observability.JobMeters;
 import io.grapevine.observability.JobTraces;
 import io.grapevine.observability.NetworkMeters;
@@ -52,18 +52,18 @@ import org.springframework.context.annotation.Lazy;
 class ObservabilityConfiguration {
 
   @Bean
-  JobLog grapevineJobLog(PeerNames names, @Nullable EmbeddedDefaults embedded) {
-    return new JobLog(names, embedded != null);
+  JobEventLogger grapevineJobLog(PeerNames names, @Nullable EmbeddedDefaults embedded) {
+    return new JobEventLogger(names, embedded != null);
   }
 
   @Bean(initMethod = "start")
-  PeriodicTask grapevineJobSummary(JobLog log) {
+  PeriodicTask grapevineJobSummary(JobEventLogger log) {
     return PeriodicTask.every(Duration.ofMinutes(1), "grapevine-job-summary", log::summarise);
   }
 
   @Bean
   PeerObservers grapevinePeerObservers(
-      JobLog log,
+      JobEventLogger log,
       @Nullable Meters meters,
       ObjectProvider<Spans> tracer,
       @Nullable TraceRelay relay) {

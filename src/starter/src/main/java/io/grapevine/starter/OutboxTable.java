@@ -67,7 +67,7 @@ final class OutboxTable {
       int version, String submission, JobStore.@Nullable Key key, @Nullable Boolean packed) {}
 
   /**
-   * @param storeId only rows that name this store are seen
+   * @param storeId the id of the store; only rows that name it are seen
    */
   OutboxTable(DataSource dataSource, String storeId) {
     JdbcTemplate template = new JdbcTemplate(dataSource);

@@ -22,14 +22,14 @@ import org.jspecify.annotations.Nullable;
  * One running peer.
  *
  * @param network the libp2p stack; programs can register further protocols and topics
- * @param coordination answers clients
- * @param schedules make jobs by the clock
- * @param workTypes of this peer and of its workers
- * @param backend has the peer's jobs, queues and schedules
- * @param callbacks notifies clients that their jobs have ended, if this peer is the service
+ * @param workTypes the work types of this peer and of its workers
+ * @param backend the storage of the peer's jobs, queues and schedules
+ * @param callbacks the component that notifies clients that their jobs have ended, if this peer is
+ *     the service
  * @param ledger the outcomes of all peers
- * @param ledgerSync reads missed outcomes from other peers; absent if this one keeps no ledger
- * @param limits for the exchange with other peers
+ * @param ledgerSync the component that reads missed outcomes from other peers; null if this one
+ *     keeps no ledger
+ * @param limits the limits for the exchange with other peers
  */
 public record Peer(
     PeerNetwork network,

@@ -19,7 +19,8 @@ final class PeerDrain implements SmartLifecycle {
   private volatile boolean running;
 
   /**
-   * @param drains one for each peer; lasts no longer than its drain limit
+   * @param drains the action that drains each peer, which lasts no longer than that peer's drain
+   *     limit
    */
   PeerDrain(List<Callable<Void>> drains) {
     this.drains = List.copyOf(drains);

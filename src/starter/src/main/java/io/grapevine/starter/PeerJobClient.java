@@ -88,7 +88,8 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   private volatile boolean stopped;
 
   /**
-   * @param transactions is empty if the application has no database
+   * @param transactions the support for the application's transactions, or empty if it has no
+   *     database
    */
   record Parts(
       Peer peer,
@@ -99,9 +100,9 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
       List<JobInterceptor> interceptors) {}
 
   /**
-   * @param parts are resolved at the first call. The peer depends on its handlers, so a handler
-   *     that submits jobs would otherwise be part of a dependency cycle
-   * @param beforeWaiting runs when the application asks for a result
+   * @param parts a supplier of the parts, which are resolved at the first call. The peer depends on
+   *     its handlers, so a handler that submits jobs would otherwise be part of a dependency cycle
+   * @param beforeWaiting a callback that runs when the application asks for a result
    * @param name the submitter of the jobs
    */
   PeerJobClient(Supplier<Parts> parts, Runnable beforeWaiting, String name) {

@@ -9,9 +9,10 @@ import java.util.Set;
 /**
  * A peer, or an address of an unknown peer, that can be dialled.
  *
- * @param addresses where it may be, without peer id
- * @param topics to which it has announced to subscribe
- * @param sequence of its announced peer record, which grows with each restart; otherwise 0
+ * @param addresses the addresses at which the peer may be reachable, without a peer id
+ * @param topics the topics that the peer has announced as its subscriptions
+ * @param sequence the sequence number of the announced peer record, which grows with each restart,
+ *     or 0 if there is no record
  */
 record DialCandidate(
     Target target, List<Multiaddr> addresses, Source source, Set<String> topics, long sequence) {

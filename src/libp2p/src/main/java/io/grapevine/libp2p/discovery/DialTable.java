@@ -86,10 +86,11 @@ final class DialTable {
   /**
    * The connections of the host at one moment.
    *
-   * @param peers all of them; true for those with a connection that this host dialled
+   * @param peers all connected peers, each mapped to whether this host dialled one of its
+   *     connections
    * @param places addresses that need no dial, because it is known which peer listens there: the
    *     host itself, or a connected peer that states the address and connects from its IP address
-   * @param subscribers of each wanted topic
+   * @param subscribers the subscribers of each wanted topic
    */
   record Connected(
       Map<PeerId, Boolean> peers, Set<Multiaddr> places, Map<String, Set<PeerId>> subscribers) {}
@@ -169,7 +170,8 @@ final class DialTable {
   }
 
   /**
-   * @param maxPeers connected peers from which on only configured addresses are dialled
+   * @param maxPeers the number of connected peers at or above which only configured addresses are
+   *     dialled
    */
   DialTable(PeerId self, int maxPeers, RandomGenerator random) {
     this.self = self;

@@ -104,7 +104,7 @@ public final class Discovery implements AutoCloseable {
    * Collects candidates, and dials none before {@link #start}.
    *
    * @param host a started host; the caller closes it after this
-   * @param subscribers returns the connected subscribers of a topic
+   * @param subscribers a function that returns the connected subscribers of a topic
    */
   public Discovery(Host host, Function<String, Set<PeerId>> subscribers, DiscoveryConfig config) {
     SecureRandom random = new SecureRandom();
@@ -122,7 +122,8 @@ public final class Discovery implements AutoCloseable {
   /**
    * Begins to dial.
    *
-   * @param dialled is notified of each dial, with true if it has reached a peer; must not block
+   * @param dialled a callback that is notified of each dial, with true if it has reached a peer;
+   *     must not block
    */
   public void start(Consumer<Boolean> dialled) {
     observer = dialled;
@@ -176,7 +177,8 @@ public final class Discovery implements AutoCloseable {
    * itself forgets a peer's addresses soon after their last connection. The entries are trusted, so
    * they may lie outside of the {@link AddressScope}.
    *
-   * @param addresses returns the current entries, each with a peer id at its end; must not block
+   * @param addresses a function that returns the current entries, each with a peer id at its end;
+   *     must not block
    */
   public void useAddressBook(Supplier<List<Multiaddr>> addresses) {
     addressBook = addresses;

@@ -9,7 +9,8 @@ import java.util.List;
  * @param bootstrap addresses to begin with; each is plain TCP behind an IP address or a DNS name,
  *     or a /dnsaddr name, with or without the peer at its end, at most 64 of them
  * @param mdns whether to announce this peer on the local network and to look for others there
- * @param maxPeers connected peers from which on only the configured addresses are dialled
+ * @param maxPeers the number of connected peers at or above which only configured addresses are
+ *     dialled
  */
 public record DiscoveryConfig(List<Multiaddr> bootstrap, boolean mdns, int maxPeers) {
 

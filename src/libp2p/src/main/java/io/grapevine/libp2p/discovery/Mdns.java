@@ -51,7 +51,7 @@ final class Mdns implements AutoCloseable {
 
   /**
    * @param links addresses of this machine, one for each link to use
-   * @param found receives each announced peer, on threads of this class
+   * @param found a callback that receives each announced peer, on threads of this class
    */
   Mdns(
       PeerId self,

@@ -19,8 +19,8 @@ final class BackoffTable {
   private final SequencedMap<Link, Instant> until = new LinkedHashMap<>();
 
   /**
-   * @param longest cap on what a peer may announce
-   * @param capacity back-offs remembered; the oldest is dropped first
+   * @param longest the longest back-off that a peer may announce
+   * @param capacity the maximum number of back-offs remembered; the oldest is dropped first
    */
   BackoffTable(Duration longest, int capacity) {
     this.longest = longest;
@@ -39,7 +39,7 @@ final class BackoffTable {
   /**
    * The back-off that a PRUNE announces.
    *
-   * @param seconds an unsigned number; 0 means {@code usual}
+   * @param seconds the back-off in seconds, as an unsigned number; 0 means {@code usual}
    */
   Duration announced(long seconds, Duration usual) {
     if (seconds == 0) {

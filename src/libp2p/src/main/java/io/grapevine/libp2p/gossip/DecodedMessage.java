@@ -7,7 +7,7 @@ public sealed interface DecodedMessage permits GossipMessage, DecodedMessage.Ref
    * A message that breaks a rule of StrictSign: the author, sequence number, topic or signature is
    * missing or malformed, the key is too long, or a field occurs twice.
    *
-   * @param topic empty when there is none or there are several
+   * @param topic the topic of the message, or empty if it has none or several
    */
   record Refused(String topic) implements DecodedMessage {}
 }

@@ -34,8 +34,8 @@ public sealed interface Effect {
   /**
    * Count something.
    *
-   * @param topic one that this peer has subscribed to, or empty: never a text that a remote peer
-   *     can choose
+   * @param topic a topic that this peer has subscribed to, or empty: never a text that a remote
+   *     peer can choose
    */
   record Count(GossipCounter counter, String topic, int times) implements Effect {}
 

@@ -10,9 +10,9 @@ import java.util.Arrays;
  * One published message in the bytes in which it arrived or was signed. The signature is checked
  * over these bytes, and they are forwarded unchanged, unknown fields included.
  *
- * @param id author and sequence number
+ * @param id the author and sequence number
  * @param author the peer that claims to have signed it; proven by {@link MessageSigner#verify}
- * @param seqno grows with each message of the author; an unsigned number
+ * @param seqno the unsigned sequence number, which grows with each message of the author
  * @param encoded the whole message, without length; not to be modified
  */
 // The array is an immutable value by contract.

@@ -18,7 +18,7 @@ final class GossipPromises {
   private int size;
 
   /**
-   * @param capacity promises watched; further ones are not
+   * @param capacity the maximum number of promises to track; further ones are ignored
    */
   GossipPromises(int capacity) {
     this.capacity = capacity;

@@ -62,9 +62,9 @@ public final class GossipRouter {
   private Instant nextHeartbeat;
 
   /**
-   * @param self author of own messages
-   * @param random chooses peers; must not be predictable for attackers
-   * @param now start of the first heartbeat interval
+   * @param random the source of randomness for choosing peers; must not be predictable for
+   *     attackers
+   * @param now the start of the first heartbeat interval
    */
   public GossipRouter(PeerId self, GossipConfig config, RandomGenerator random, Instant now) {
     state = new RouterState(self, config, random);
@@ -77,7 +77,7 @@ public final class GossipRouter {
   /**
    * Handles one event.
    *
-   * @param now never earlier than before
+   * @param now the current time, which must not be earlier than in the previous call
    */
   public List<Effect> handle(Event event, Instant now) {
     switch (event) {

@@ -24,9 +24,9 @@ final class MessageCache {
   private long bytes;
 
   /**
-   * @param windows heartbeats for which a message is kept
-   * @param advertised heartbeats for which it is advertised
-   * @param maxBytes bytes of all messages; the oldest is dropped first
+   * @param windows the number of heartbeats for which a message is kept
+   * @param advertised the number of heartbeats for which it is advertised
+   * @param maxBytes the maximum number of bytes of all messages; the oldest is dropped first
    */
   MessageCache(int windows, int advertised, long maxBytes) {
     this.windows = windows;

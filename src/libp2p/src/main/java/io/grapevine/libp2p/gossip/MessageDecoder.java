@@ -29,7 +29,7 @@ final class MessageDecoder {
   /**
    * Decodes a message.
    *
-   * @param encoded must not change afterwards
+   * @param encoded the encoded message, which must not change afterwards
    * @throws MalformedException if it is no protobuf message or its topic is too long
    */
   static DecodedMessage decode(byte[] encoded, int maxTopicBytes) throws MalformedException {

@@ -26,7 +26,7 @@ public final class MessageId implements Comparable<MessageId> {
   /**
    * An id from the wire.
    *
-   * @param bytes must not change afterwards
+   * @param bytes the bytes of the id, which must not change afterwards
    */
   public static MessageId of(byte[] bytes) {
     return new MessageId(bytes);

@@ -29,7 +29,8 @@ public final class MessageSigner {
   /**
    * Makes a signed message.
    *
-   * @param seqno must grow from message to message, also across restarts: some peers drop others
+   * @param seqno the sequence number, which must grow from message to message, also across
+   *     restarts, because some peers drop the message otherwise
    */
   public GossipMessage sign(long seqno, String topic, byte[] payload) {
     PublishedMessage.Builder message =

@@ -106,7 +106,7 @@ final class PendingValidations {
   /**
    * A message and its senders.
    *
-   * @param senders of the same bytes, the first one first
+   * @param senders the peers that sent these same bytes, in the order of arrival
    * @param rivals other bytes under the same id, in the order of arrival
    */
   record Validation(GossipMessage message, Set<PeerId> senders, List<Rival> rivals) {

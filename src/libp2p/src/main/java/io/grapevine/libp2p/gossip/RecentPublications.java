@@ -18,7 +18,7 @@ final class RecentPublications {
   private final Deque<Published> recent = new ArrayDeque<>();
 
   /**
-   * @param maxAge zero keeps nothing
+   * @param maxAge how long a publication is kept; zero keeps nothing
    */
   RecentPublications(Duration maxAge) {
     this.maxAge = maxAge;

@@ -26,7 +26,8 @@ final class ReplayFilter {
 
   /**
    * @param seenFor how long the seen cache remembers
-   * @param maxAuthors authors remembered; the one silent for longest is dropped first
+   * @param maxAuthors the maximum number of authors remembered; the one silent for longest is
+   *     dropped first
    */
   ReplayFilter(Duration seenFor, int maxAuthors) {
     this.interval = seenFor.dividedBy(2);

@@ -7,13 +7,13 @@ import java.util.List;
 /**
  * One RPC, the only kind of frame on a pubsub stream.
  *
- * @param subscriptions topics that the sender joins or leaves
- * @param messages published messages, own or forwarded
- * @param ihaves ids of messages that the sender offers
- * @param iwants ids of messages that the sender requests
- * @param grafts topics to whose mesh the sender has added the receiver
- * @param prunes topics from whose mesh the sender has removed the receiver
- * @param idontwants ids of messages that the sender has already
+ * @param subscriptions the topics that the sender joins or leaves
+ * @param messages the published messages, own or forwarded
+ * @param ihaves the ids of messages that the sender offers
+ * @param iwants the ids of messages that the sender requests
+ * @param grafts the topics to whose mesh the sender has added the receiver
+ * @param prunes the topics from whose mesh the sender has removed the receiver
+ * @param idontwants the ids of messages that the sender has already
  */
 public record Rpc(
     List<Subscription> subscriptions,

@@ -17,7 +17,7 @@ final class SeenCache {
   private final SequencedMap<MessageId, Instant> seen = new LinkedHashMap<>();
 
   /**
-   * @param capacity ids remembered; the oldest is dropped first
+   * @param capacity the maximum number of ids remembered; the oldest is dropped first
    */
   SeenCache(Duration ttl, int capacity) {
     this.ttl = ttl;

@@ -148,7 +148,7 @@ final class ConnectionTable {
   /**
    * Accepts no further connections and closes all with a goodbye.
    *
-   * @param limit longest wait for each
+   * @param limit the longest wait for each connection
    */
   void close(Duration limit) {
     synchronized (this) {

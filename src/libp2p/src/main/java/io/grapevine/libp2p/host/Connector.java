@@ -132,7 +132,7 @@ final class Connector implements ConnectionListener {
    * Dials a peer that dials this host at the same moment. Both sockets become one connection, whose
    * ends have the roles that they have on the relayed one.
    *
-   * @param port the local one to dial from
+   * @param port the local port to dial from
    */
   PeerLink punch(
       PeerLink relayed, int port, Multiaddr address, Deadline deadline, AtomicBoolean decided)
@@ -161,7 +161,8 @@ final class Connector implements ConnectionListener {
   /**
    * Dials one address and adds the connection to the table.
    *
-   * @param decided set by the first of several dials of the peer that succeeds; the others stop
+   * @param decided a flag that is set by the first of several dials of the peer that succeeds; the
+   *     others stop
    */
   PeerLink dial(Optional<PeerId> peer, Multiaddr address, Deadline deadline, AtomicBoolean decided)
       throws IOException {

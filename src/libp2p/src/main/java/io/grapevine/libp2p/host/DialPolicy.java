@@ -49,13 +49,13 @@ final class DialPolicy {
   private final Deque<Long> strangers = new ArrayDeque<>();
 
   /**
-   * @param count dials that have not succeeded, running ones included
-   * @param until no dial before this time
+   * @param count the number of dials that have not succeeded, running ones included
+   * @param until the time before which no dial is allowed
    */
   private record Failures(int count, long until) {}
 
   /**
-   * @param store knows which addresses the owner of this host named
+   * @param store the peer store, which knows which addresses the owner of this host named
    * @param own the addresses that this host announces
    */
   DialPolicy(PeerStore store, Supplier<List<Multiaddr>> own, LongSupplier nanoTime) {
@@ -69,7 +69,7 @@ final class DialPolicy {
    *
    * @param peer the peer that is expected there; empty if the owner of this host named the address
    * @param stated the address as it was stated, perhaps a name
-   * @param ip what it resolves to
+   * @param ip the IP address to which the stated address resolves
    */
   boolean permits(Optional<PeerId> peer, Multiaddr stated, InetAddress ip) {
     if (peer.isEmpty() || store.isTrusted(peer.get(), stated)) {

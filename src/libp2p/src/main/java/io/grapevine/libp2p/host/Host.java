@@ -314,7 +314,8 @@ public final class Host implements Swarm {
   /**
    * Prefers peers: their connections are closed last when there are too many.
    *
-   * @param peers called when connections are to be closed; must return quickly and not throw
+   * @param peers a supplier of the preferred peers, called when connections are to be closed; must
+   *     return quickly and not throw
    */
   public void prefer(Supplier<Set<PeerId>> peers) {
     trimmer.prefer(peers);

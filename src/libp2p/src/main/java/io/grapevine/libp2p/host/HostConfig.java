@@ -9,8 +9,8 @@ import java.time.Duration;
  *
  * @param limits what other peers can make the host hold
  * @param trimming when connections are closed to make room for others
- * @param knownPeers peers whose addresses and protocols are kept; connected ones are never dropped
- * @param times how long each step may take
+ * @param knownPeers the maximum number of peers whose addresses and protocols are kept; connected
+ *     ones are never dropped
  */
 public record HostConfig(ResourceLimits limits, Trimming trimming, int knownPeers, Times times) {
 
@@ -26,9 +26,9 @@ public record HostConfig(ResourceLimits limits, Trimming trimming, int knownPeer
    * When connections are closed to make room for others: from more than {@code above} down to
    * {@code downTo}. The least useful go first; protected peers and young connections stay.
    *
-   * @param above connections that are tolerated
-   * @param downTo connections that are left by trimming, not more than {@code above}
-   * @param grace age below which a connection is not closed; may be zero
+   * @param above the number of connections that are tolerated
+   * @param downTo the number of connections that are left by trimming, not more than {@code above}
+   * @param grace the age below which a connection is not closed; may be zero
    */
   public record Trimming(int above, int downTo, Duration grace) {
 
@@ -44,19 +44,20 @@ public record HostConfig(ResourceLimits limits, Trimming trimming, int knownPeer
   /**
    * How long each step may take.
    *
-   * @param connect TCP connect to one address
-   * @param handshake negotiation and Noise on a connected socket, all together
-   * @param dial one dial with all its addresses
-   * @param addressStagger head start of an address before the next one is tried too
-   * @param negotiation protocol negotiation on a stream
-   * @param identify one Identify exchange
-   * @param pushDelay from a change of our protocols or addresses to its push
-   * @param surplusGrace age at which a second connection to a peer starts to drain
-   * @param surplusLimit time that the streams of a draining connection have to end
-   * @param keepAlive silence after which a peer is pinged
-   * @param unresponsive silence after which a connection is closed; longer than {@code keepAlive}
-   * @param streamClose time the remote has to end its direction of a stream closed by us
-   * @param goodbye time for sending what is queued when a connection is closed
+   * @param connect the timeout for a TCP connect to one address
+   * @param handshake the timeout for negotiation and Noise on a connected socket, all together
+   * @param dial the timeout for one dial with all its addresses
+   * @param addressStagger the head start of an address before the next one is tried too
+   * @param negotiation the timeout for protocol negotiation on a stream
+   * @param identify the timeout for one Identify exchange
+   * @param pushDelay the time from a change of our protocols or addresses to its push
+   * @param surplusGrace the age at which a second connection to a peer starts to drain
+   * @param surplusLimit the time that the streams of a draining connection have to end
+   * @param keepAlive the silence after which a peer is pinged
+   * @param unresponsive the silence after which a connection is closed; longer than {@code
+   *     keepAlive}
+   * @param streamClose the time the remote has to end its direction of a stream closed by us
+   * @param goodbye the time for sending what is queued when a connection is closed
    * @param addressLife how long an address stated by a peer is kept after its last connection: as
    *     long as a machine or a line may be down
    */

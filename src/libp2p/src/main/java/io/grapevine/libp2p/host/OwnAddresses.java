@@ -44,8 +44,8 @@ final class OwnAddresses {
   /**
    * What is announced.
    *
-   * @param addresses for direct dials
-   * @param withRelayed these and the circuit addresses, as the record has them
+   * @param addresses the addresses for direct dials
+   * @param withRelayed the direct addresses and the circuit addresses, as the record has them
    */
   record Published(
       List<Multiaddr> addresses,
@@ -54,7 +54,7 @@ final class OwnAddresses {
       SignedEnvelope envelope) {}
 
   /**
-   * @param clock numbers the records, so that the numbers grow across restarts
+   * @param clock the clock that numbers the records, so that the numbers grow across restarts
    */
   OwnAddresses(KeyPair keyPair, InstantSource clock) {
     this.keyPair = keyPair;

@@ -5,11 +5,10 @@ import java.util.Objects;
 /**
  * A protocol that a host serves.
  *
- * @param protocolId exact id, as negotiated by multistream-select, at most {@value #MAX_ID_BYTES}
- *     ASCII characters, starts with a slash
- * @param inboundStreamsPerPeer inbound streams of this protocol that one peer may have open; a
- *     further one is reset and counted
- * @param handler serves each stream
+ * @param protocolId the exact id, as negotiated by multistream-select, at most {@value
+ *     #MAX_ID_BYTES} ASCII characters, starts with a slash
+ * @param inboundStreamsPerPeer the maximum number of inbound streams of this protocol that one peer
+ *     may have open; a further one is reset and counted
  */
 public record ProtocolBinding(String protocolId, int inboundStreamsPerPeer, StreamHandler handler) {
   /** Longest protocol id; leaves room below the 1024 bytes of a multistream frame. */

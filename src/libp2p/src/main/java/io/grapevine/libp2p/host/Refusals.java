@@ -27,15 +27,16 @@ final class Refusals {
   /**
    * Refusals of one reason that are not logged yet.
    *
-   * @param since when {@link #due} first saw them; 0 before
-   * @param detail of the latest; its text is made only for a line
+   * @param since when {@link #due} first saw these refusals, or 0 until then
+   * @param detail the detail of the latest refusal, which is converted to text only when a line is
+   *     logged
    */
   private record Unlogged(long count, long since, Object detail) {}
 
   /**
    * A line of the log.
    *
-   * @param within at least a second
+   * @param within the period in which the refusals were counted, at least a second
    */
   record Line(HostRefusal reason, long count, Duration within, Object detail) {}
 

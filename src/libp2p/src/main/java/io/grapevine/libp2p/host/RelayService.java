@@ -60,7 +60,7 @@ final class RelayService {
   private record Ends(PeerId from, PeerId to) {}
 
   /**
-   * @param clock dates the vouchers
+   * @param clock the clock that dates the vouchers
    */
   RelayService(HostContext host, OutboundStreams streams, OwnAddresses own, InstantSource clock) {
     this.host = host;

@@ -33,7 +33,7 @@ final class Trimmer {
    * A connection that may be closed.
    *
    * @param spared whether its peer is protected, or it is too young
-   * @param idleNanos time since a stream was opened on it
+   * @param idleNanos the time since a stream was opened on it
    */
   record Candidate<T>(
       T connection, boolean spared, boolean preferred, int streams, long idleNanos) {}

@@ -13,8 +13,8 @@ import java.util.List;
  * The addresses of a peer (libp2p RFC 0003). A record is valid only in an envelope that the same
  * peer has signed.
  *
- * @param sequence grows with every new record of the peer; an older one must not replace a newer
- *     one
+ * @param sequence the sequence number, which grows with every new record of the peer; an older one
+ *     must not replace a newer one
  * @param addresses where the peer can be reached, by its own statement; at most {@link
  *     #MAX_ADDRESSES}
  */

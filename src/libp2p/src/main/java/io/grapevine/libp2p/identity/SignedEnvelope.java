@@ -14,7 +14,6 @@ import java.nio.charset.StandardCharsets;
  * domain, payload type and payload, each behind its varint length, so that a signature for one
  * purpose is invalid for another.
  *
- * @param payloadType what kind of payload it is
  * @param encoded the whole envelope as it is sent
  */
 // The arrays are immutable values by contract.

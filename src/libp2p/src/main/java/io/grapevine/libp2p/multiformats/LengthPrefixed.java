@@ -27,7 +27,7 @@ public final class LengthPrefixed {
   /**
    * Reads one frame. Memory grows with what arrives, not with what the length promises.
    *
-   * @param limit most bytes of a message, without its length
+   * @param limit the maximum number of bytes of a message, without its length
    * @return the message, possibly empty
    * @throws EOFException if the stream ends where a frame would begin
    * @throws MalformedException if the length is malformed or above the limit, or the stream ends

@@ -11,7 +11,7 @@ import java.util.HexFormat;
  * is the form of a peer id, so it has one of two functions: identity, which carries a short input
  * itself, or SHA2-256.
  *
- * @param code number of the hash function in the multicodec table
+ * @param code the number of the hash function in the multicodec table
  * @param digest the digest; not to be modified
  */
 // The array is an immutable value by contract; equality is by content below.

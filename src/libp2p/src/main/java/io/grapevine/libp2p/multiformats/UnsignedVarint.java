@@ -67,7 +67,7 @@ public final class UnsignedVarint {
   /**
    * Reads one value, meant as a length, from a stream byte by byte.
    *
-   * @param limit largest value accepted
+   * @param limit the largest value accepted
    * @throws EOFException if the stream ends before the first byte, which is an orderly end
    * @throws MalformedException if the value is above the limit, cut short, longer than nine bytes
    *     or not the shortest form

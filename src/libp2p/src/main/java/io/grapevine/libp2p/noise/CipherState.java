@@ -52,9 +52,9 @@ public final class CipherState {
    * Encrypts one message. Input and output may be the same array if both begin at the same offset
    * or the ranges do not overlap.
    *
-   * @param length bytes of plaintext, at most {@link #MAX_PLAINTEXT_BYTES}
-   * @param out has room for the plaintext and {@link #TAG_BYTES} more
-   * @return bytes written, always {@code length} and {@link #TAG_BYTES} more
+   * @param length the number of bytes of plaintext, at most {@link #MAX_PLAINTEXT_BYTES}
+   * @param out the output array, which must have room for the plaintext and {@link #TAG_BYTES} more
+   * @return the number of bytes written, always {@code length} and {@link #TAG_BYTES} more
    * @throws NoiseException if the nonces are used up
    */
   public int encrypt(byte[] in, int offset, int length, byte[] out, int outOffset)
@@ -74,8 +74,8 @@ public final class CipherState {
    * Decrypts one message. Input and output may be the same array if both begin at the same offset
    * or the ranges do not overlap.
    *
-   * @param length bytes of ciphertext, tag included
-   * @return bytes of plaintext written, always {@code length} less {@link #TAG_BYTES}
+   * @param length the number of bytes of ciphertext, tag included
+   * @return the number of bytes of plaintext written, always {@code length} less {@link #TAG_BYTES}
    * @throws NoiseException if the message is too short or too long, was changed on the way or is
    *     out of order, or the nonces are used up; nothing can be decrypted afterwards
    */

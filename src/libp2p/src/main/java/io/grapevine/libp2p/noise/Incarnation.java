@@ -9,8 +9,8 @@ import java.util.Comparator;
  * same time under one key are two processes, for instance one with a copy of the other's files.
  * Later ones are greater.
  *
- * @param startedAt milliseconds since 1970 by the peer's own clock
- * @param nonce random, so that no peer can name an incarnation before it has begun
+ * @param startedAt the start time in milliseconds since 1970 by the peer's own clock
+ * @param nonce a random number, so that no peer can name an incarnation before it has begun
  */
 public record Incarnation(long startedAt, long nonce) implements Comparable<Incarnation> {
   /** Length of the encoded form. */

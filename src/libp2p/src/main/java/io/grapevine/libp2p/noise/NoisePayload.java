@@ -16,8 +16,9 @@ import org.jspecify.annotations.Nullable;
  * extension means the same as none, since an older schema used the number for a byte string.
  * Numbers above 1024 are free for experiments; one holds the incarnation of the peer.
  *
- * @param muxers protocol ids, at most {@link #MAX_MUXERS}; empty if the peer did not say
- * @param incarnation absent if the peer did not say
+ * @param muxers the protocol ids of the multiplexers, at most {@link #MAX_MUXERS}; empty if the
+ *     peer did not say
+ * @param incarnation the peer's incarnation, or null if the peer did not state it
  */
 // The arrays are immutable values by contract.
 @SuppressWarnings("ArrayRecordComponent")

@@ -9,8 +9,8 @@ import java.util.Optional;
  * @param remotePeer the proven identity of the other peer
  * @param transcript the hash of the handshake, the same on both sides and unique to the session;
  *     not to be modified
- * @param sender encrypts what this side sends; for one thread at a time
- * @param receiver decrypts what this side receives; for one thread at a time
+ * @param sender the cipher state that encrypts what this side sends; for one thread at a time
+ * @param receiver the cipher state that decrypts what this side receives; for one thread at a time
  * @param muxer the multiplexer agreed on in the handshake; if empty, it has to be negotiated
  * @param incarnation the process of the other peer, if the peer named it
  */

@@ -20,7 +20,7 @@ public interface Greeting {
    * Runs the exchange over the encrypted channel. Written bytes leave when a read has to wait, and
    * at the end.
    *
-   * @param peer has proven its identity, and that it has the key
+   * @param peer the remote peer, which has proven its identity and that it has the key
    * @param outbound whether this side dialled
    * @throws IOException to end the connection; a dial fails with its message
    */

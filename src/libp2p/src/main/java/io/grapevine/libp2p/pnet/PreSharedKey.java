@@ -42,7 +42,7 @@ public final class PreSharedKey {
   /**
    * A new key.
    *
-   * @param random must be a cryptographically strong source, except in tests
+   * @param random the random generator, which must be cryptographically strong, except in tests
    */
   public static PreSharedKey generate(RandomGenerator random) {
     byte[] bytes = new byte[BYTES];

@@ -13,8 +13,8 @@ public interface GossipService extends AutoCloseable {
   /**
    * Subscribes to a topic: informs all peers and fills the mesh immediately.
    *
-   * @param reader gets each message of other peers once. Messages can arrive at the same time and
-   *     out of order. A rejected one lowers the score of its sender
+   * @param reader the reader that gets each message of other peers once. Messages can arrive at the
+   *     same time and out of order. A rejected one lowers the score of its sender
    * @throws IllegalStateException if this peer has subscribed to the topic already
    * @throws IllegalArgumentException if the topic is empty or too long
    */
@@ -23,7 +23,7 @@ public interface GossipService extends AutoCloseable {
   /**
    * Signs a message and queues it for the topic's peers. This peer need not have subscribed.
    *
-   * @param message not to be modified afterwards
+   * @param message the payload, which must not be modified afterwards
    * @return the number of peers for which the message was queued, which is no acknowledgement
    * @throws IllegalArgumentException if the message does not fit into one RPC, or the topic is
    *     empty or too long

@@ -61,8 +61,8 @@ final class OutgoingQueue {
   private boolean isFinishing;
 
   /**
-   * @param memory for messages; closed with the queue
-   * @param dropped gets the number of messages that a full queue has lost
+   * @param memory the account that is charged for queued messages; it is closed with the queue
+   * @param dropped a callback that gets the number of messages that a full queue has lost
    */
   OutgoingQueue(QueueLimits limits, ByteAccount memory, IntConsumer dropped) {
     this.limits = limits;
@@ -214,7 +214,7 @@ final class OutgoingQueue {
   /**
    * Waits for something to write.
    *
-   * @return all control and some messages; both empty when the stream ends
+   * @return all queued control RPCs and some messages; both are empty when the stream ends
    */
   Batch take() throws InterruptedException {
     while (true) {

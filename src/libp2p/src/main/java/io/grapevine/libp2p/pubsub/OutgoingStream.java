@@ -62,8 +62,8 @@ final class OutgoingStream {
   private record Open(Stream stream, int number) {}
 
   /**
-   * @param ended called when the writer ends, because of {@link #close} or because the peer is not
-   *     connected
+   * @param ended a callback that is called when the writer ends, because of {@link #close} or
+   *     because the peer is not connected
    */
   OutgoingStream(
       PeerId peer,

@@ -49,9 +49,9 @@ final class RouterLoop {
   private Instant awakeUntil = Instant.MIN;
 
   /**
-   * @param effects carries out an effect on the router's thread; returns to how many peers a
-   *     message was queued, and 0 for every other effect
-   * @param heartbeat runs on that thread after each heartbeat
+   * @param effects a function that carries out an effect on the router's thread; returns to how
+   *     many peers a message was queued, and 0 for every other effect
+   * @param heartbeat a callback that runs on the router's thread after each heartbeat
    */
   RouterLoop(
       GossipRouter router,

@@ -13,7 +13,7 @@ public interface TopicReader {
    * Reads a message whose signature was checked.
    *
    * @param author the peer that signed it, which is not always the one that sent it here
-   * @param message not to be modified
+   * @param message the payload, which must not be modified
    * @return the action for a message that is delivered; it runs at most once and must not block
    * @throws MalformedException if the message is malformed; it is rejected and not forwarded
    */

@@ -45,9 +45,10 @@ final class ValidationPool {
   private final PubSubObserver observer;
 
   /**
-   * @param isMember messages of other authors are ignored. Their sender gets no penalty, since it
-   *     may not know of a removal yet
-   * @param results gets an {@link Event.MessageValidated} for every message in any case
+   * @param isMember a test of whether an author is a member. Messages of other authors are ignored.
+   *     Their sender gets no penalty, since it may not know of a removal yet
+   * @param results a callback that gets an {@link Event.MessageValidated} for every message in any
+   *     case
    */
   ValidationPool(
       int threads,

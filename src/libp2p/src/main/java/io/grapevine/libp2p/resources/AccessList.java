@@ -9,10 +9,10 @@ import java.util.Set;
  * Which peers and addresses may be connected, in both directions. Denials win over allowances, and
  * an empty list of allowances allows everything. Peer and address have to be allowed both.
  *
- * @param allowedPeers the only peers, unless empty
- * @param deniedPeers never these
- * @param allowedNetworks the only addresses, unless empty
- * @param deniedNetworks never these
+ * @param allowedPeers the only peers that are allowed, or empty to allow all
+ * @param deniedPeers the peers that are never allowed
+ * @param allowedNetworks the only address ranges that are allowed, or empty to allow all
+ * @param deniedNetworks the address ranges that are never allowed
  */
 public record AccessList(
     Set<PeerId> allowedPeers,

@@ -54,8 +54,8 @@ public final class ByteBudget {
   /**
    * A budget without holders.
    *
-   * @param max for all peers together
-   * @param maxPeer for one peer at most
+   * @param max the limit in bytes for all peers together
+   * @param maxPeer the limit in bytes for one peer
    */
   public ByteBudget(long max, long maxPeer) {
     this.max = max;

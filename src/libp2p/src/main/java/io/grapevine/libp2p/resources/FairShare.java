@@ -13,9 +13,9 @@ final class FairShare {
   /**
    * How much more a holder may have.
    *
-   * @param held what the holder has
+   * @param held the amount that the holder already has
    * @param maxHolder the most that one holder may have
-   * @param free what is not held
+   * @param free the amount that no holder has
    */
   static long room(long held, long maxHolder, long free) {
     return Math.max(0, Math.min(maxHolder, free) - held);

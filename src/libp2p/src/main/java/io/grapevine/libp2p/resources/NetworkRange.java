@@ -11,8 +11,8 @@ import java.util.Arrays;
  * A range of IP addresses that share a prefix (RFC 4632, RFC 4291), such as 10.0.0.0/8 or fd00::/8.
  * IPv4 addresses inside IPv6 ones (::ffff:0:0/96) count as IPv4.
  *
- * @param first address of the range; bits behind the prefix are dropped
- * @param bits length of the prefix
+ * @param first the first address of the range; bits behind the prefix are dropped
+ * @param bits the length of the prefix
  */
 public record NetworkRange(InetAddress first, int bits) {
   private static final int MAPPED_BITS = 96;

@@ -3,10 +3,8 @@ package io.grapevine.libp2p.resources;
 /**
  * The limits of a host.
  *
- * @param connections of connections and what leads to them
- * @param streams of streams over all connections; each connection has limits of its own in {@code
- *     YamuxConfig}
- * @param memory of bytes
+ * @param streams the limits of streams over all connections; each connection has limits of its own
+ *     in {@code YamuxConfig}
  */
 public record ResourceLimits(Connections connections, Streams streams, Memory memory) {
   /** The figures given below, for the heap of this process. */
@@ -17,16 +15,19 @@ public record ResourceLimits(Connections connections, Streams streams, Memory me
   /**
    * How many connections; all positive.
    *
-   * @param total of both directions (512)
-   * @param inbound dialled by others (448), below the total so that this host can still dial
-   * @param outbound dialled by this host (512)
-   * @param perPeer with one peer (8); more than one is normal for a moment when both dial
-   * @param perSource inbound from one {@link SourceAddress} (256)
-   * @param handshakes inbound connections whose handshake is not finished (256)
-   * @param handshakesPerSource of these from one {@link SourceAddress} (64), and never more than
-   *     are free
-   * @param dials at the same time (64)
-   * @param waitingDials dials that wait for others to end (448)
+   * @param total the maximum number of connections in both directions together (512)
+   * @param inbound the maximum number of connections dialled by others (448), below the total so
+   *     that this host can still dial
+   * @param outbound the maximum number of connections dialled by this host (512)
+   * @param perPeer the maximum number of connections with one peer (8); more than one is normal for
+   *     a moment when both dial
+   * @param perSource the maximum number of inbound connections from one {@link SourceAddress} (256)
+   * @param handshakes the maximum number of inbound connections whose handshake is not finished
+   *     (256)
+   * @param handshakesPerSource the maximum number of unfinished inbound handshakes from one {@link
+   *     SourceAddress} (64), and never more than are free
+   * @param dials the maximum number of concurrent dials (64)
+   * @param waitingDials the maximum number of dials that wait for others to end (448)
    */
   public record Connections(
       int total,
@@ -59,12 +60,12 @@ public record ResourceLimits(Connections connections, Streams streams, Memory me
   /**
    * How many streams; all positive.
    *
-   * @param inbound opened by others (16384)
-   * @param outbound opened by this host (16384)
-   * @param inboundPerPeer opened by one peer (1024)
-   * @param outboundPerPeer opened to one peer (1024)
-   * @param perProtocol inbound of one protocol (8192); how many of them one peer may open is said
-   *     by the protocol's binding
+   * @param inbound the maximum number of streams opened by others (16384)
+   * @param outbound the maximum number of streams opened by this host (16384)
+   * @param inboundPerPeer the maximum number of streams opened by one peer (1024)
+   * @param outboundPerPeer the maximum number of streams opened to one peer (1024)
+   * @param perProtocol the maximum number of inbound streams of one protocol (8192); the protocol's
+   *     binding sets the limit for one peer
    */
   public record Streams(
       int inbound, int outbound, int inboundPerPeer, int outboundPerPeer, int perProtocol) {
@@ -75,11 +76,13 @@ public record ResourceLimits(Connections connections, Streams streams, Memory me
   /**
    * How many bytes; all positive.
    *
-   * @param buffered for streams of all connections, received and unread or written and unsent (an
-   *     eighth of the heap, between 16 MiB and 1 GiB)
-   * @param bufferedPerPeer of these for one peer (32 MiB), and never more than are free
-   * @param gossip messages that wait to be sent to subscribers, counted for each, and RPCs that are
-   *     being received (a sixteenth of the heap, between 8 MiB and 512 MiB)
+   * @param buffered the maximum number of bytes for streams of all connections, received and unread
+   *     or written and unsent (an eighth of the heap, between 16 MiB and 1 GiB)
+   * @param bufferedPerPeer the maximum number of buffered bytes for one peer (32 MiB), and never
+   *     more than are free
+   * @param gossip the maximum number of bytes in messages that wait to be sent to subscribers,
+   *     counted for each, and RPCs that are being received (a sixteenth of the heap, between 8 MiB
+   *     and 512 MiB)
    */
   public record Memory(long buffered, long bufferedPerPeer, long gossip) {
     private static final long MIB = 1L << 20;

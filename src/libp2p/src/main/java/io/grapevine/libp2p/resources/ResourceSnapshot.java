@@ -3,14 +3,14 @@ package io.grapevine.libp2p.resources;
 /**
  * What a host holds at one moment.
  *
- * @param inboundConnections connections that others dialled
- * @param outboundConnections connections that this host dialled
- * @param handshakes running inbound handshakes
- * @param dials running and waiting dials
- * @param inboundStreams streams that others opened
- * @param outboundStreams streams that this host opened
- * @param bufferedBytes bytes of streams, received and unread or written and unsent
- * @param gossipBytes bytes of gossip that is being received or waits to be sent
+ * @param inboundConnections the number of connections that others dialled
+ * @param outboundConnections the number of connections that this host dialled
+ * @param handshakes the number of running inbound handshakes
+ * @param dials the number of running and waiting dials
+ * @param inboundStreams the number of streams that others opened
+ * @param outboundStreams the number of streams that this host opened
+ * @param bufferedBytes the number of bytes of streams, received and unread or written and unsent
+ * @param gossipBytes the number of bytes of gossip that is being received or waits to be sent
  */
 public record ResourceSnapshot(
     int inboundConnections,

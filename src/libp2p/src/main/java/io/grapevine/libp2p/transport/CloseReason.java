@@ -3,7 +3,6 @@ package io.grapevine.libp2p.transport;
 /**
  * Why a connection ended.
  *
- * @param kind what it was, for counting
  * @param detail one sentence for the log
  */
 public record CloseReason(Kind kind, String detail) {

@@ -24,7 +24,7 @@ public final class DeadlineInput extends FilterInputStream {
   }
 
   /**
-   * @param deadline on the monotonic clock, in nanoseconds
+   * @param deadline the deadline on the monotonic clock, in nanoseconds
    */
   public DeadlineInput(InputStream in, long deadline, Wait wait) {
     super(in);
@@ -36,7 +36,7 @@ public final class DeadlineInput extends FilterInputStream {
    * The input of a socket; each read flushes the output first, since what was written may be what
    * the remote waits for.
    *
-   * @param input reads from the socket, perhaps through a cipher
+   * @param input the stream that reads from the socket, perhaps through a cipher
    */
   static DeadlineInput of(
       RawConnection socket, InputStream input, OutputStream output, long deadline) {

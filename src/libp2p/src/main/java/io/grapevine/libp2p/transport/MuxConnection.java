@@ -86,7 +86,7 @@ public final class MuxConnection {
   private volatile long writingSince;
 
   /**
-   * @param early plaintext that was received before the start
+   * @param early the plaintext that was received before the start
    */
   MuxConnection(
       NoiseSocket channel,

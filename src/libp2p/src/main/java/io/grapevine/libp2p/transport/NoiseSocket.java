@@ -98,7 +98,7 @@ final class NoiseSocket {
   /**
    * Waits for bytes and passes on the plaintext of every complete message.
    *
-   * @return bytes read from the socket, or -1 at the end of the stream
+   * @return the number of bytes read from the socket, or -1 at the end of the stream
    */
   int receive(Receiver receiver) throws IOException {
     makeRoom();

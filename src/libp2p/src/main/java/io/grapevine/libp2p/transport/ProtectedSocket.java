@@ -49,7 +49,7 @@ record ProtectedSocket(
    * Finds the key of an accepted connection by its first bytes. The remote gets only 24 random
    * bytes, and only after it has sent its own 24, because js-libp2p waits for them.
    *
-   * @param keys those that are accepted, the likely ones first
+   * @param keys the keys that are accepted, the likely ones first
    * @param limited the input of the socket, with the deadline of the upgrade
    * @throws ForeignNetworkException if it is none of them
    */

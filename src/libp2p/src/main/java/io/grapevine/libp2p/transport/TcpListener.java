@@ -39,7 +39,7 @@ public final class TcpListener implements AutoCloseable {
   /**
    * Binds and starts to accept.
    *
-   * @param acceptor takes each socket and must return at once
+   * @param acceptor a callback that takes each socket and must return at once
    * @throws IOException if the address cannot be bound
    */
   public static TcpListener bind(InetSocketAddress address, Consumer<Socket> acceptor)

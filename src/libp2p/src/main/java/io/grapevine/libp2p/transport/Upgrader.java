@@ -47,8 +47,8 @@ public final class Upgrader {
   private final Map<String, NoiseCipher> ciphers = new LinkedHashMap<>();
 
   /**
-   * @param memory shared out among the connections
-   * @param greeting runs before Yamux with each peer that offers it, too
+   * @param memory the budget that the connections share
+   * @param greeting the exchange that runs before Yamux with each peer that offers it, too
    */
   public Upgrader(
       NoiseIdentity identity,
@@ -98,7 +98,7 @@ public final class Upgrader {
    * Upgrades a socket that this side connected. The connection is not started yet.
    *
    * @param expected the peer that must answer; empty accepts any
-   * @param key of the private network; empty if there is none
+   * @param key the key of the private network; empty if there is none
    * @throws ForeignNetworkException if the remote has another key, or none
    * @throws io.grapevine.libp2p.noise.NoiseException among others if another peer answers
    */
@@ -141,7 +141,7 @@ public final class Upgrader {
   /**
    * Upgrades a socket that was accepted. The connection is not started yet.
    *
-   * @param keys of the private network; empty if there is none
+   * @param keys the keys of the private network; empty if there is none
    * @throws ForeignNetworkException if the remote has none of them
    */
   public MuxConnection accepted(

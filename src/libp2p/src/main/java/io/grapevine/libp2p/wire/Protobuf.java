@@ -18,8 +18,8 @@ public final class Protobuf {
    * Parses a message whose size the caller has limited. Unknown fields are discarded, since keeping
    * them costs many times their size.
    *
-   * @param encoded must not change afterwards, because the byte strings of the result are views of
-   *     it
+   * @param encoded the encoded message, which must not change afterwards, because the byte strings
+   *     of the result are views of it
    */
   public static <T extends Message> T parse(Parser<T> parser, byte[] encoded)
       throws MalformedException {

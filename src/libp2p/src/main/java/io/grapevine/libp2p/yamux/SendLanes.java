@@ -88,7 +88,7 @@ final class SendLanes {
    * Accepts up to {@code length} bytes, within the limits. After a short write an event reports
    * when there is room again.
    *
-   * @param unreadBytes what the session holds besides
+   * @param unreadBytes the number of received bytes that the session holds unread
    */
   int write(YamuxStream stream, byte[] source, int offset, int length, int unreadBytes) {
     int count = Math.min(length, room(stream, unreadBytes));

@@ -105,7 +105,7 @@ final class StreamTable {
    * leave unread stays for windows that have not grown. Halves a window that is too large. Call it
    * when credit is due, of which a shrinking window withholds its half.
    *
-   * @return by how many bytes it grew; negative if it shrank
+   * @return the number of bytes by which the window grew; negative if it shrank
    */
   int resize(YamuxStream stream) {
     ReceiveWindow window = stream.window;

@@ -4,23 +4,23 @@ package io.grapevine.libp2p.yamux;
  * Limits of one session. A receive window starts at {@link #WINDOW_BYTES}, which the specification
  * fixes.
  *
- * @param maxInboundStreams streams that the remote may have open; a further SYN is answered with
- *     RST
- * @param maxOutboundStreams streams that this side may have open
- * @param maxUnacknowledged streams of one direction that may wait for their acknowledgement (the
- *     specification's backlog)
- * @param maxFrameBody largest data frame sent, in bytes; small enough that streams take turns
+ * @param maxInboundStreams the maximum number of streams that the remote may have open; a further
+ *     SYN is answered with RST
+ * @param maxOutboundStreams the maximum number of streams that this side may have open
+ * @param maxUnacknowledged the maximum number of streams of one direction that may wait for their
+ *     acknowledgement (the specification's backlog)
+ * @param maxFrameBody the largest data frame sent, in bytes; small enough that streams take turns
  *     within one encrypted frame
- * @param maxPendingPerStream bytes that a stream may hold back for sending
- * @param maxPendingPerSession bytes that all streams together may hold back; past it each still
- *     gets {@code minPendingPerStream}
- * @param minPendingPerStream room that a stream has even if others use up the session's
- * @param maxReceiveWindow to what the window of a stream may grow, in bytes: with a round trip of
- *     50 ms, 4 MiB let 80 MiB a second pass
- * @param maxUnreadPerSession received bytes that all streams together may hold unread; the stream
- *     that passes it is reset
- * @param maxQueuedResets RST frames waiting to be sent; a remote that causes more without reading
- *     them breaks the protocol
+ * @param maxPendingPerStream the maximum number of bytes that a stream may hold back for sending
+ * @param maxPendingPerSession the maximum number of bytes that all streams together may hold back;
+ *     past it each still gets {@code minPendingPerStream}
+ * @param minPendingPerStream the room that a stream has even if others use up the session's
+ * @param maxReceiveWindow the size to which the window of a stream may grow, in bytes: with a round
+ *     trip of 50 ms, 4 MiB let 80 MiB a second pass
+ * @param maxUnreadPerSession the maximum number of received bytes that all streams together may
+ *     hold unread; the stream that passes it is reset
+ * @param maxQueuedResets the maximum number of RST frames waiting to be sent; a remote that causes
+ *     more without reading them breaks the protocol
  */
 public record YamuxConfig(
     int maxInboundStreams,

@@ -266,7 +266,8 @@ public final class YamuxSession {
   /**
    * Fills the target with whole frames: control first, then data, streams in turn.
    *
-   * @param events gets the streams that have room again or are finished
+   * @param events the list that receives events for the streams that have room again or are
+   *     finished
    * @return the position behind the last byte; {@code offset} if there is nothing to send
    */
   public int drain(byte[] target, int offset, int limit, List<YamuxEvent> events) {
@@ -320,7 +321,7 @@ public final class YamuxSession {
    * any more. Gives back the buffers of streams that rest. To be called some times a second: from
    * one turn to the next it is seen how busy a stream is.
    *
-   * @param events gets the streams that have room again
+   * @param events the list that receives events for the streams that have room again
    */
   public void tick(List<YamuxEvent> events) {
     streams.all().forEach(YamuxStream::turn);

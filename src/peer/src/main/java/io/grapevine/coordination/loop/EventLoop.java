@@ -40,9 +40,9 @@ public final class EventLoop {
   private volatile @Nullable Long probedAt;
 
   /**
-   * @param name of the thread
-   * @param capacity of the mailbox, per priority
-   * @param onFault gets a description of each exception of an entry
+   * @param name the name of the thread
+   * @param capacity the capacity of the mailbox, per priority
+   * @param onFault a callback that gets a description of each exception of an entry
    */
   public EventLoop(String name, int capacity, InstantSource clock, Consumer<String> onFault) {
     this.mailbox = new Mailbox(capacity);

@@ -28,7 +28,7 @@ final class Mailbox {
   private volatile boolean closed;
 
   /**
-   * @param capacity most entries of each bounded priority
+   * @param capacity the maximum number of entries of each bounded priority
    */
   Mailbox(int capacity) {
     this.capacity = capacity;
@@ -56,8 +56,8 @@ final class Mailbox {
   /**
    * The next entry.
    *
-   * @param limitNanos longest wait
-   * @return null if none came in time or the mailbox is closed
+   * @param limitNanos the longest wait
+   * @return the entry, or null if none came in time or the mailbox is closed
    */
   @Nullable Runnable take(long limitNanos) throws InterruptedException {
     lock.lockInterruptibly();

@@ -61,7 +61,7 @@ public final class PeriodicTask implements AutoCloseable {
   /**
    * Creates a task that does nothing before {@link #start}.
    *
-   * @param name for its thread and for the log
+   * @param name the name for its thread and for the log
    * @param retryDelay the delay after a pass that has thrown
    */
   public PeriodicTask(String name, Duration retryDelay, Pass pass) {

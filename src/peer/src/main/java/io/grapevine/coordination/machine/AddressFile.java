@@ -40,8 +40,8 @@ public final class AddressFile {
   /**
    * Writes the URL at which this process listens.
    *
-   * @param token for the commands; null if they need none
-   * @return to be closed before the port is
+   * @param token the token for the commands, or null if they need none
+   * @return a handle that must be closed before the port is closed
    * @throws IOException if the file cannot be written, is not private, or another peer has it
    */
   public static synchronized Closeable publish(Path keyFile, String url, @Nullable String token)

@@ -25,7 +25,8 @@ public final class DiskGauge {
   private long begunAt = System.nanoTime() - MAX_AGE_NANOS;
 
   /**
-   * @param probe may block. If it throws, the earlier value stays
+   * @param probe a function that measures the disk and may block. If it throws, the earlier value
+   *     stays
    */
   public DiskGauge(Supplier<DiskRoom> probe) {
     this.probe = probe;

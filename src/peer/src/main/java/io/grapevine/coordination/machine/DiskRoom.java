@@ -15,7 +15,7 @@ import java.nio.file.Path;
  * below   8 MiB  no waiting job starts, and the rest is for cancellations and deletions
  * </pre>
  *
- * @param free in bytes
+ * @param free the free space in bytes
  * @param total the size of the disk in bytes
  */
 public record DiskRoom(long free, long total) {

@@ -103,7 +103,7 @@ public final class FileFolder implements AutoCloseable {
   }
 
   /**
-   * @param peer tells the scopes of one job apart
+   * @param peer the peer that distinguishes the scopes of one job
    */
   private record JobOwner(JobId job, Path area, @Nullable PeerId peer) {}
 
@@ -168,8 +168,8 @@ public final class FileFolder implements AutoCloseable {
    * Opens a scope for one request. A client may use no more of the disk than remains free, so that
    * it cannot crowd out the others.
    *
-   * @param stored supplies the bytes that the client has in the store and that cannot be deleted
-   *     yet. It is called once at most
+   * @param stored a function that supplies the bytes that the client has in the store and that
+   *     cannot be deleted yet. It is called once at most
    */
   public Scope openFor(String client, LongSupplier stored) {
     Supplier<Long> inStore = SingletonSupplier.of(() -> isStore ? stored.getAsLong() : 0L);

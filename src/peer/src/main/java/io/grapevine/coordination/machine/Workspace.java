@@ -74,7 +74,7 @@ public final class Workspace implements AutoCloseable {
   /**
    * Puts the files of one value into the workspace, as {@link FileLayout} describes.
    *
-   * @return their absolute paths, in order
+   * @return the absolute paths of the files, in order
    * @throws DiskFullException if they do not fit
    */
   public synchronized List<Path> layOut(List<FileEntry> files) throws IOException {

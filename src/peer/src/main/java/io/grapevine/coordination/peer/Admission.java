@@ -98,7 +98,8 @@ public final class Admission {
   /**
    * Admits all of these jobs, or none.
    *
-   * @param destination returns empty if another call has used the keys meanwhile
+   * @param destination a function that stores the jobs, and returns empty if another call has used
+   *     the keys meanwhile
    */
   BulkSubmission admitAll(
       List<JobRequest> requests,

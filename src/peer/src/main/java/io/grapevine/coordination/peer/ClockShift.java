@@ -21,7 +21,7 @@ import java.util.Map;
  * 22:00 is stored as 06:00, and read back as 22:00. Usually the clocks agree, and nothing is
  * copied.
  *
- * @param by is added to each time
+ * @param by the offset that is added to each time
  */
 record ClockShift(Duration by) {
 

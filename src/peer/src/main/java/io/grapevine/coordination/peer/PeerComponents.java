@@ -21,23 +21,21 @@ import java.util.random.RandomGenerator;
 /**
  * The parts of one peer. Its builder is staged, so a missing part is a compile error.
  *
- * @param network exchanges messages with other peers; closed with the peer
- * @param store keeps the peer's jobs
- * @param ledger keeps the outcomes of all peers
+ * @param network the network that exchanges messages with other peers; closed with the peer
  * @param catalog the work types that the peer knows
- * @param worker limits of its own work
- * @param runner runs its own work; closed with the peer
- * @param bounds limits and defaults of its jobs
- * @param listeners get all events of the peer
- * @param probe measures the load of the machine
+ * @param worker the limits of its own work
+ * @param runner the runner of this peer's own work; closed with the peer
+ * @param bounds the limits and defaults of its jobs
+ * @param listeners the listeners that get all events of the peer
+ * @param probe the probe that measures the load of the machine
  * @param clock a clock that no other peer shares, because it jumps forward when this peer is idle
- * @param random makes job ids and reservations; safe for use by many threads, and seeded anew at
- *     each start, since other peers remember the ids
- * @param version of the software; other peers see it
- * @param names of all peers
- * @param results keeps the results of its own work until they are acknowledged
- * @param tracing gives a new job the trace of its submitter
- * @param callbacks checks the callbacks of new jobs
+ * @param random the source of randomness for job ids and reservations; safe for use by many
+ *     threads, and seeded anew at each start, since other peers remember the ids
+ * @param version the version of the software; other peers see it
+ * @param names the names of all peers
+ * @param results the store that keeps the results of its own work until they are acknowledged
+ * @param tracing the tracing that gives a new job the trace of its submitter
+ * @param callbacks the component that checks the callbacks of new jobs
  */
 @RecordBuilder
 @RecordBuilder.Options(builderMode = RecordBuilder.BuilderMode.STAGED)

@@ -52,13 +52,13 @@ final class PeerDirectory {
   private Instant recountAt = Instant.MIN;
 
   /**
-   * @param names keep the name of a peer after it is removed here
-   * @param maxSize most peers that are kept; the one that has been silent longest is removed first,
-   *     this peer never
+   * @param names the stored names, which keep the name of a peer after it is removed here
+   * @param maxSize the maximum number of peers that are kept; the one that has been silent longest
+   *     is removed first, this peer never
    * @param timeToLive how long a silent peer is remembered. It is scaled up for a peer that
    *     announces less often than the minimum interval
-   * @param wallOffset turns the monotonic times of this class into those that are stored with the
-   *     names
+   * @param wallOffset a function that turns the monotonic times of this class into those that are
+   *     stored with the names
    */
   PeerDirectory(
       PeerNames names,

@@ -125,7 +125,7 @@ final class Quotas {
   /** A client's files always count in its own quota, but otherwise they stop only further files. */
   private Optional<Submission> lackOfRoom(String client, Size added, long fileBytes) {
     Size used = queue.size(client).plus(added);
-    long usedByFiles = files.heldBytes(client) + fileBytes;
+    long usedByFiles = files.neededBytes(client) + fileBytes;
     long room = disk.get().forNewJobs();
     if (room <= 0) {
       return Optional.of(new Submission.StorageUnavailable(StoreFault.FULL, FULL_RETRY_AFTER));
@@ -147,7 +147,7 @@ final class Quotas {
                   .formatted(limits.client().jobs(), limits.client().bytes()),
               FULL_RETRY_AFTER));
     }
-    Size allFiles = new Size(0, fileBytes > 0 ? files.heldBytes() + fileBytes : 0);
+    Size allFiles = new Size(0, fileBytes > 0 ? files.neededBytes() + fileBytes : 0);
     return exceeds(queue.size().plus(added).plus(allFiles), limits.store())
         ? Optional.of(new Submission.QueueFull(FULL_RETRY_AFTER))
         : Optional.empty();

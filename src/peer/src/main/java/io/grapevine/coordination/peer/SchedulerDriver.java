@@ -207,7 +207,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
   /**
    * Stores jobs in one commit without claiming them, and waits for that.
    *
-   * @return empty if one of the keys was used before
+   * @return the answer to the submission, or empty if one of the keys was used before
    */
   Optional<BulkSubmission> storeAll(List<JobEvent.Submitted> entries, List<JobStore.Key> keys) {
     if (refusesJobs) {

@@ -44,7 +44,8 @@ final class StallDetector {
   private Duration stalled = Duration.ZERO;
 
   /**
-   * @param probes runs a task on the loop thread, after a detour through a virtual thread
+   * @param probes an executor that runs a task on the loop thread, after a detour through a virtual
+   *     thread
    */
   StallDetector(Executor probes) {
     this.probes = probes;

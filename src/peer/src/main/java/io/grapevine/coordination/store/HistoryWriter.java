@@ -31,9 +31,9 @@ public final class HistoryWriter {
   /**
    * Writes to this store.
    *
-   * @param loop runs something on the loop thread
-   * @param scheduler called on the loop thread; during {@link #write} if the store keeps the entry
-   *     at once
+   * @param loop a function that runs a task on the loop thread
+   * @param scheduler the receiver of the store's answers. It is called on the loop thread, already
+   *     during {@link #write} if the store keeps the entry at once
    */
   public HistoryWriter(
       JobStore store, Consumer<Runnable> loop, Consumer<SchedulerEvent> scheduler) {
@@ -83,7 +83,7 @@ public final class HistoryWriter {
   /**
    * Adds a job, in one atomic write with its award if it has one.
    *
-   * @param key absent if the client gave none
+   * @param key the idempotency key, or null if the client gave none
    * @param award the write of its {@link JobEvent.Awarded}; absent if it has none yet
    * @return the store's answer, which the scheduler gets first
    */

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * The stored form of an attempt that simply succeeds. Its start, its end and the outcome are
  * derived from these values and from its award.
  *
- * @param startedAt absent if the start was stored earlier
+ * @param startedAt when the attempt started, or null if the start was stored earlier
  * @param result the digest in the worker's receipt
  */
 public record Success(

@@ -41,7 +41,7 @@ final class LedgerClient {
   private final Duration limit;
 
   /**
-   * @param limit longest time for all answers of one peer
+   * @param limit the longest time for all answers of one peer
    */
   LedgerClient(PeerNetwork network, OutcomeLedger ledger, InstantSource clock, Duration limit) {
     this.network = network;

@@ -157,7 +157,7 @@ public final class LedgerSync implements AutoCloseable {
   /**
    * Starts serving the ledger and fetching missed outcomes.
    *
-   * @param clock gives the times of the ledger's entries
+   * @param clock the clock that gives the times of the ledger's entries
    */
   public static LedgerSync start(
       PeerNetwork network,

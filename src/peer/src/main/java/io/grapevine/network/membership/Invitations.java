@@ -109,7 +109,7 @@ final class Invitations {
    * Admits the peer that shows an invitation. The list itself records the use, so an invitation
    * stays used when this peer is restored from a backup and gets the list from the others.
    *
-   * @param proof see {@link #proof}
+   * @param proof the proof of the invitation; see {@link #proof}
    */
   MemberVerdict redeem(MemberList list, PeerId peer, Digest proof) {
     if (!list.administrators().contains(identity.peerId())) {

@@ -34,8 +34,8 @@ public sealed interface Membership extends PrivateNetwork, NetworkMembers
   /**
    * A network without a list of members.
    *
-   * @param keys that the operator distributes, each of which admits a peer; empty if all may
-   *     connect
+   * @param keys the keys that the operator distributes, each of which admits a peer; empty if all
+   *     may connect
    */
   static Membership unlisted(KeyPair identity, List<PreSharedKey> keys) {
     return new KeyMembership(identity.peerId(), keys);
@@ -44,7 +44,7 @@ public sealed interface Membership extends PrivateNetwork, NetworkMembers
   /**
    * The network in a peer's own file.
    *
-   * @param clock decides when invitations end
+   * @param clock the clock that decides when invitations end
    * @throws IOException if the file cannot be read; the message says what to do
    */
   static Membership load(KeyPair identity, MembershipFile file, InstantSource clock)

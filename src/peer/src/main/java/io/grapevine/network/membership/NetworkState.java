@@ -17,12 +17,13 @@ import org.jspecify.annotations.Nullable;
  * What a peer knows of its network.
  *
  * @param keys the preferred one first
- * @param invitations the open ones of this peer, each by the digest of its secret
- * @param addresses of members to dial at a start, with their ids
+ * @param invitations the open invitations of this peer, each by the digest of its secret
+ * @param addresses the addresses of members to dial at a start, with their ids
  * @param own the addresses that this peer had when it last met a member
  * @param inviter the addresses in the invitation with which this peer has joined, as they stood
  *     there
- * @param poolProof null unless this peer is a machine of a pool
+ * @param poolProof the statement that proves this peer's membership in a pool, or null if it is not
+ *     a machine of a pool
  */
 record NetworkState(
     List<PreSharedKey> keys,

@@ -38,14 +38,14 @@ public final class AnnouncementCodec {
   /**
    * The content of a message.
    *
-   * @param peerRecord addresses that the peer signed; absent if there are none that can be read
+   * @param peerRecord the addresses that the peer signed; null if there are none that can be read
    */
   public record Decoded(Announcement announcement, @Nullable PeerRecord peerRecord) {}
 
   /**
    * Encodes an announcement, leaving out whatever exceeds the limits that other peers enforce.
    *
-   * @param peerRecord signed peer record in its envelope; may be empty
+   * @param peerRecord the signed peer record in its envelope; may be empty
    */
   public static byte[] encode(Announcement announcement, byte[] peerRecord) {
     var message =
@@ -87,7 +87,7 @@ public final class AnnouncementCodec {
   /**
    * Decodes an announcement.
    *
-   * @param author of the gossip message, which is the peer that announces itself
+   * @param author the author of the gossip message, which is the peer that announces itself
    */
   public static Decoded decode(byte[] encoded, PeerId author) throws MalformedException {
     require(encoded.length <= MAX_BYTES, "announcement is too long");

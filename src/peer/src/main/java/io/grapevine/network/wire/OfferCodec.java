@@ -29,8 +29,8 @@ public final class OfferCodec {
   /**
    * The content of one message.
    *
-   * @param requesterRecord signed peer record of the requester in its envelope, not opened yet; may
-   *     be empty
+   * @param requesterRecord the signed peer record of the requester in its envelope, not opened yet;
+   *     may be empty
    */
   public record Decoded(Offer offer, Bytes requesterRecord) {}
 

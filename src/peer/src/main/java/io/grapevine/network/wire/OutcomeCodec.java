@@ -115,7 +115,8 @@ public final class OutcomeCodec {
 
   /**
    * @param like the index of an earlier outcome with the same parties; null if there is none
-   * @param receiptLike the index of one whose receipt has the same envelope; null if there is none
+   * @param receiptLike the index of an earlier outcome whose receipt has the same envelope; null if
+   *     there is none
    */
   private static io.grapevine.network.wire.Outcome encodeFurther(
       Outcome outcome, @Nullable Integer like, @Nullable Integer receiptLike) {

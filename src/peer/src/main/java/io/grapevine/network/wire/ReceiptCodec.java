@@ -37,7 +37,7 @@ public final class ReceiptCodec {
   /**
    * What a worker states about one attempt.
    *
-   * @param result digest of the result, with the key from the award
+   * @param result the digest of the result, with the key from the award
    */
   public record Statement(AttemptId attempt, Digest result, Usage usage) {}
 

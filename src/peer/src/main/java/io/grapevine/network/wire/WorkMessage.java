@@ -21,8 +21,8 @@ public sealed interface WorkMessage {
   /**
    * From the requester: it uses a slot of this worker.
    *
-   * @param waiting number of jobs that wait for further slots of this kind
-   * @param submitter absent if the requester names none
+   * @param waiting the number of jobs that wait for further slots of this kind
+   * @param submitter the client that submitted the job, or null if the requester names none
    * @param mayWait whether the worker may hold the job until a slot is free
    * @param unstarted how many of the job's earlier awards certainly never started
    */
@@ -52,9 +52,9 @@ public sealed interface WorkMessage {
   /**
    * From the requester, before the bytes of the payload.
    *
-   * @param ticket 0 if the bytes are the whole payload; otherwise they are its manifest, and this
-   *     fetches the rest
-   * @param trace absent if the job is not traced
+   * @param ticket the ticket that fetches the rest of the payload if the bytes are only its
+   *     manifest, or 0 if they are the whole payload
+   * @param trace the trace of the job, or null if it is not traced
    */
   record Payload(String mediaType, long size, long ticket, @Nullable TraceParent trace)
       implements WorkMessage {}
@@ -71,7 +71,7 @@ public sealed interface WorkMessage {
   /**
    * From the worker, before the bytes of the result.
    *
-   * @param ticket as for a {@link Payload}
+   * @param ticket the ticket that fetches the rest of the result, as for a {@link Payload}
    * @param slotFor how long the slot is reserved for the next award; zero if it is not
    */
   record Result(String mediaType, long size, long ticket, Duration slotFor)
@@ -81,7 +81,7 @@ public sealed interface WorkMessage {
    * From the worker: the attempt failed.
    *
    * @param begun whether the handler was started
-   * @param slotFor as for {@link Result}
+   * @param slotFor how long the slot is reserved for the next award; zero if it is not
    */
   record WorkFailure(Failure failure, boolean begun, Duration slotFor) implements WorkMessage {}
 

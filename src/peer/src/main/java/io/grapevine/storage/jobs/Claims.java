@@ -90,8 +90,8 @@ final class Claims implements AutoCloseable {
   }
 
   /**
-   * @param endDamaged fails a job that cannot be read or written, and returns what stands in for
-   *     its history
+   * @param endDamaged a function that fails a job that cannot be read or written, and returns what
+   *     stands in for its history
    */
   Claims(
       PeerId self,
@@ -262,7 +262,8 @@ final class Claims implements AutoCloseable {
   /**
    * Takes over some jobs of a requester that was fenced, and returns how many.
    *
-   * @param keepLease runs before each job, since a busy scheduler may accept them slowly
+   * @param keepLease a callback that runs before each job, since a busy scheduler may accept them
+   *     slowly
    */
   int takeOver(String peer, Runnable keepLease) {
     return adopt(
@@ -333,7 +334,8 @@ final class Claims implements AutoCloseable {
    * first waits until no earlier transaction can still commit, which a server may do after its
    * connection was closed.
    *
-   * @param gone gets the jobs with a failed write that are over, or belong to another requester
+   * @param gone a callback that gets the jobs with a failed write that are over, or belong to
+   *     another requester
    */
   synchronized List<List<JobEvent>> reload(Predicate<JobId> isWanted, Consumer<JobId> gone) {
     SortedMap<JobId, List<JobEvent>> histories = new TreeMap<>();

@@ -36,7 +36,7 @@ record FileAccounts(List<Account> all) {
    * The account that loses files next. Disposable files go before any others. Apart from that, the
    * client with the most loses first, and its dead jobs' payloads go last.
    *
-   * @param states of which at least one has files
+   * @param states the file states to consider, of which at least one has files
    */
   Account nextToLose(Set<FileState> states) {
     FileState lowest = in(states).map(Account::state).min(Comparator.naturalOrder()).orElseThrow();

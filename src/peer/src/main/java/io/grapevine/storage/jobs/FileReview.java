@@ -38,7 +38,7 @@ import org.springframework.jdbc.core.RowMapper;
  * each file, and {@code file_accounts} has the sums. Each use also names the job and the time that
  * can change its state.
  *
- * <p>For example, the payload of a waiting job is {@code HELD} and depends on that job. The
+ * <p>For example, the payload of a waiting job is {@code NEEDED} and depends on that job. The
  * transaction that fails the job adds it to {@code changed_jobs}. The next review finds the use by
  * that, makes it {@code FRESH}, and notes the end of its hour, at which it becomes a {@code
  * DEAD_PAYLOAD}.
@@ -51,7 +51,7 @@ final class FileReview {
   /** How long an upload without a job, a result, and each file of a dead job must stay. */
   private static final long MIN_KEPT_NANOS = Duration.ofHours(1).toNanos();
 
-  /** A held use is reviewed after this time even without a note, as a repair. */
+  /** A needed use is reviewed after this time even without a note, as a repair. */
   private static final long MAX_UNREVIEWED_NANOS = Duration.ofDays(1).toNanos();
 
   /** The most rows that one statement reads. */
@@ -151,7 +151,7 @@ final class FileReview {
     long since = use.getLong("since");
     if (roleOf(use) == Role.UPLOAD) {
       if (since + MIN_KEPT_NANOS > now) {
-        setState(use, FileState.HELD, since + MIN_KEPT_NANOS, null);
+        setState(use, FileState.NEEDED, since + MIN_KEPT_NANOS, null);
       } else {
         delete(use);
       }
@@ -169,7 +169,7 @@ final class FileReview {
     if (use.getBoolean("is_spent")) {
       delete(use);
     } else if (use.getBytes("needed_by") != null) {
-      setState(use, FileState.HELD, now + MAX_UNREVIEWED_NANOS, use.getBytes("needed_by"));
+      setState(use, FileState.NEEDED, now + MAX_UNREVIEWED_NANOS, use.getBytes("needed_by"));
     } else if (freshUntil > now) {
       setState(use, FileState.FRESH, freshUntil, use.getBytes("root"));
     } else {
@@ -283,8 +283,9 @@ final class FileReview {
    * Evicts one portion of the files in these states, unless they have no more than the target. It
    * reads the accounts itself, so two requesters never both evict for the same surplus.
    *
-   * @param target in bytes
-   * @param maxFileSize a larger file goes first, so that it takes no others with it
+   * @param target the target size in bytes
+   * @param maxFileSize the size above which a file is evicted first, so that it does not displace
+   *     others
    */
   List<Eviction> evict(Set<FileState> states, long target, long maxFileSize) throws SQLException {
     FileAccounts accounts =
@@ -343,7 +344,7 @@ final class FileReview {
               });
       batch.execute(files.sql("forbid_reuse").with("jobs", roots));
       send();
-      // If a use is left because it is held, its review takes the file out of the candidates.
+      // If a use is left because it is needed, its review takes the file out of the candidates.
       if (forEach(
                   files
                       .sql("any_use_of_file")

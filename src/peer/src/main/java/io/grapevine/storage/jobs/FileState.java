@@ -20,10 +20,10 @@ enum FileState {
   /** It must stay until its job has been over for an hour. */
   FRESH,
   /** It must stay for an unfinished job, a callback or a recent upload. */
-  HELD;
+  NEEDED;
 
   /** The files that count in their client's quota. */
-  static final Set<FileState> IN_QUOTA = Set.of(FRESH, HELD);
+  static final Set<FileState> IN_QUOTA = Set.of(FRESH, NEEDED);
 
   /** The files that no client is expected to come back for. */
   static final Set<FileState> DISPOSABLE = Set.of(RELEASED, SPENT_PAYLOAD);

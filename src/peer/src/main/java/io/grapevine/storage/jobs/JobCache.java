@@ -47,7 +47,7 @@ final class JobCache {
   }
 
   /**
-   * @param job without the bytes of its payload
+   * @param job the job without the bytes of its payload
    */
   synchronized void addFinished(Job job, @Nullable Content result) {
     Finished finished = new Finished(job, result);
@@ -77,8 +77,7 @@ final class JobCache {
   }
 
   /**
-   * @param job without the bytes of its payload
-   * @param result absent if there is none
+   * @param job the job without the bytes of its payload
    */
   private record Finished(Job job, @Nullable Content result) {
     private static final int OVERHEAD_BYTES = 1_024;

@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param keptFor how long jobs that have succeeded are kept
  * @param deadKeptFor how long the other finished jobs are kept
- * @param maxKept most jobs that are kept of each of these two groups
- * @param maxKeptBytes most bytes of payloads and results in each group
+ * @param maxKept the maximum number of jobs that are kept of each of these two groups
+ * @param maxKeptBytes the maximum number of bytes of payloads and results in each group
  * @param maxResultsBytes the most bytes in the files of results and of dead jobs; absent for the
  *     default, which depends on where files are stored
- * @param lease time after which others take over the unfinished jobs of a silent requester
+ * @param lease the time after which others take over the unfinished jobs of a silent requester
  * @param mayBeShared whether another requester can open the database while this one runs
  */
 public record JobStoreConfig(

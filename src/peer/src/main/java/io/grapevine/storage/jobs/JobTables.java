@@ -111,7 +111,6 @@ final class JobTables {
   /**
    * A job that is about to be stored.
    *
-   * @param job its state
    * @param isClaimed whether this requester keeps it, or leaves it in the store
    */
   record NewJob(Job job, String history, JobStore.@Nullable Key key, boolean isClaimed) {
@@ -126,7 +125,8 @@ final class JobTables {
    * Adds a new job with everything that its client sent, unless another job has its unique key. All
    * new jobs of a commit share the round trips for their keys and predecessors.
    *
-   * @param answer gets the id of the job that answers the submission, before the commit
+   * @param answer a callback that gets the id of the job that answers the submission, before the
+   *     commit
    */
   void insert(WriteBatch batch, NewJob row, Consumer<JobId> answer) {
     batch.gather(insertAll, new Insertion(row, answer));
@@ -546,7 +546,7 @@ final class JobTables {
   /**
    * A key and the job for which it was used.
    *
-   * @param outcome absent until that job is deleted
+   * @param outcome the final status of the job, or null until the job is deleted
    */
   record KeyUse(
       Digest fingerprint,

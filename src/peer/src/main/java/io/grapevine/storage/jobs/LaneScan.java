@@ -52,8 +52,8 @@ final class LaneScan {
   /**
    * Scans the store.
    *
-   * @param damaged gets the first job of a lane if it cannot be read, since it would block the
-   *     others
+   * @param damaged a callback that gets the first job of a lane if it cannot be read, since it
+   *     would block the others
    */
   List<Count> run(Consumer<JobId> damaged) {
     List<Head> heads = new ArrayList<>();

@@ -20,9 +20,10 @@ import java.util.stream.Collectors;
 /**
  * What the check of a list of children has found.
  *
- * @param children without the last step
- * @param bytes of the list or of its payloads, whichever is more. The common members of a batch are
- *     copied into each item. A file counts once, and not at all if the parent's payload has it.
+ * @param children the number of children, without the last step
+ * @param bytes the size in bytes of the list or of its payloads, whichever is more. The common
+ *     members of a batch are copied into each item. A file counts once, and not at all if the
+ *     parent's payload has it.
  */
 record ListSummary(int children, boolean hasLastStep, long bytes) {
 

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * How far a {@link Parent} has come, and what it does next. It makes all decisions of a parent, and
- * knows neither the store nor a clock. It is stored as JSON in the column {@code state}, so a crash
- * repeats at most one step.
+ * How far a {@link ParentStep} has come, and what it does next. It makes all decisions of a parent,
+ * and knows neither the store nor a clock. It is stored as JSON in the column {@code state}, so a
+ * crash repeats at most one step.
  *
  * <pre>
  * CHECKING -> EXPANDING -> WAITING -> JOINING -> WAITING (for the last step) -> ENDING
@@ -128,7 +128,7 @@ final class ParentState {
    * Counts the end of a child or of the last step.
    *
    * @param size the room that it takes in the store, in bytes
-   * @return its place in the order of the ends, from 1, or -1 for the last step
+   * @return the child's position in the order of completion, from 1, or -1 for the last step
    */
   int ended(JobId job, JobStatus outcome, long size) {
     boolean isSuccess = outcome == JobStatus.SUCCEEDED;

@@ -40,7 +40,7 @@ final class ParentWatch implements AutoCloseable {
 
   private static final Duration RETRY_DELAY = Duration.ofSeconds(2);
 
-  private final Parent.Context context;
+  private final ParentStep.Context context;
   private final PeriodicTask task = PeriodicTask.every(INTERVAL, "store-parents", this::look);
   private final ExecutorService threads =
       Executors.newFixedThreadPool(
@@ -55,7 +55,7 @@ final class ParentWatch implements AutoCloseable {
   /** Since when each step of a parent has failed for lack of room. */
   private final Map<JobId, Instant> withoutRoom = new ConcurrentHashMap<>();
 
-  ParentWatch(Parent.Context context) {
+  ParentWatch(ParentStep.Context context) {
     this.context = context;
   }
 
@@ -93,10 +93,10 @@ final class ParentWatch implements AutoCloseable {
     Instant now = context.clock().instant();
     Instant stalledAt = requireNonNullElse(withoutRoom.remove(parent), now);
     try {
-      Parent.takeStep(context, parent, stalledAt.plus(StalledTrees.PATIENCE).isBefore(now));
+      ParentStep.takeStep(context, parent, stalledAt.plus(StalledTrees.PATIENCE).isBefore(now));
       failing.remove(parent);
       delay = STEP_DELAY;
-    } catch (Parent.OvertakenException _) {
+    } catch (ParentStep.OvertakenException _) {
       delay = STEP_DELAY;
     } catch (IOException | RuntimeException failure) {
       if (isDiskFull(failure)) {

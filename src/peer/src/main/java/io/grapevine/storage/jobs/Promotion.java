@@ -99,7 +99,7 @@ final class Promotion {
   /**
    * What a pass has done.
    *
-   * @param filledLanes those in which jobs have begun to wait for a worker
+   * @param filledLanes the lanes in which jobs have begun to wait for a worker
    * @param parents the batches and retries that may make their children now
    * @param hasMore whether another pass should follow at once
    */

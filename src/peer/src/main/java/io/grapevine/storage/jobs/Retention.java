@@ -121,7 +121,7 @@ final class Retention implements AutoCloseable {
   private Instant countedAt = Instant.EPOCH;
 
   /**
-   * @param listener called for each deleted job
+   * @param listener a callback that is called for each deleted job
    */
   Retention(
       Database database,
@@ -364,9 +364,9 @@ final class Retention implements AutoCloseable {
   /**
    * Deletes the jobs and batches of an account that finished first.
    *
-   * @param sparedSince large jobs that finished later are exempt
-   * @param before only jobs that finished earlier are deleted
-   * @param surplus no more is deleted than it takes to free so many jobs and bytes
+   * @param sparedSince the finish time after which large jobs are exempt
+   * @param before the time before which a job must have finished to be deleted
+   * @param surplus the number of jobs and bytes to free; no more is deleted than that takes
    */
   private Size deleteOldest(Account account, long sparedSince, long before, Size surplus) {
     List<Finished> oldest =

@@ -107,7 +107,7 @@ public final class SqlBackend implements AutoCloseable {
   /** Starts making the children of parents, and ending those parents. Only a requester does. */
   public void startParentWatch(ChildPolicy policy) {
     ParentWatch watch =
-        new ParentWatch(new Parent.Context(self, this, tables, trees, policy, clock));
+        new ParentWatch(new ParentStep.Context(self, this, tables, trees, policy, clock));
     parents = watch;
     watch.start();
   }

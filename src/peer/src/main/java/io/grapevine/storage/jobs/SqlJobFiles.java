@@ -55,8 +55,8 @@ final class SqlJobFiles implements JobFiles {
   private final Statements sql;
   private final InstantSource clock;
 
-  // The held bytes by client, and what was charged since the latest count began. Guarded by this.
-  private Map<String, Long> held = new HashMap<>();
+  // The needed bytes by client, and what was charged since the latest count began. Guarded by this.
+  private Map<String, Long> needed = new HashMap<>();
   private final Map<String, Long> charged = new HashMap<>();
 
   /** What a blob is used as. The list of a parent's children counts as its result. */
@@ -331,18 +331,18 @@ final class SqlJobFiles implements JobFiles {
   }
 
   @Override
-  public synchronized long heldBytes(String client) {
-    return held.getOrDefault(client, 0L);
+  public synchronized long neededBytes(String client) {
+    return needed.getOrDefault(client, 0L);
   }
 
   @Override
-  public synchronized long heldBytes() {
-    return held.values().stream().mapToLong(Long::longValue).sum();
+  public synchronized long neededBytes() {
+    return needed.values().stream().mapToLong(Long::longValue).sum();
   }
 
   @Override
   public synchronized void charge(String client, long bytes) {
-    held.merge(client, bytes, Long::sum);
+    needed.merge(client, bytes, Long::sum);
     charged.merge(client, bytes, Long::sum);
   }
 
@@ -350,9 +350,9 @@ final class SqlJobFiles implements JobFiles {
     charged.clear();
   }
 
-  /** Takes the held bytes from a count, which may have missed what was charged meanwhile. */
+  /** Takes the needed bytes from a count, which may have missed what was charged meanwhile. */
   synchronized void counted(Map<String, Long> bytes) {
-    held = new HashMap<>(bytes);
-    charged.forEach((client, more) -> held.merge(client, more, Long::sum));
+    needed = new HashMap<>(bytes);
+    charged.forEach((client, more) -> needed.merge(client, more, Long::sum));
   }
 }

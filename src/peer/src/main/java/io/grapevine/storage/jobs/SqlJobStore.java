@@ -5,8 +5,8 @@ import static io.grapevine.storage.jobs.StoreFailures.cause;
 import static io.grapevine.storage.jobs.StoreFailures.read;
 import static java.util.Objects.requireNonNull;
 
+import io.grapevine.coordination.AttemptLogs;
 import io.grapevine.coordination.JobFiles;
-import io.grapevine.coordination.JobLogs;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobStore;
@@ -187,7 +187,8 @@ public final class SqlJobStore implements JobStore {
    * idempotency key and predecessors are looked at after the commit, by {@link Promotion}.
    * Inserting the same entry again changes nothing.
    *
-   * @return to be run after the commit, so that the job starts at once and not within a second
+   * @return an action to be run after the commit, so that the job starts at once and not within a
+   *     second
    */
   public Runnable insertWith(Connection transaction, JobEvent.Submitted event, @Nullable Key key)
       throws SQLException {
@@ -291,7 +292,8 @@ public final class SqlJobStore implements JobStore {
   /**
    * Stores a job without claiming it, so it stays out of memory and needs no lease.
    *
-   * @return its id, or that of the job that has its unique key; empty if the condition did not hold
+   * @return a future with the job's id, or that of the job that has its unique key; empty if the
+   *     condition did not hold
    */
   CompletableFuture<Optional<JobId>> enqueueIf(
       JobEvent.Submitted event, @Nullable Key key, Condition condition) {
@@ -604,14 +606,14 @@ public final class SqlJobStore implements JobStore {
   }
 
   @Override
-  public JobLogs logs() {
-    return new SqlJobLogs(database, tables);
+  public AttemptLogs logs() {
+    return new SqlAttemptLogs(database, tables);
   }
 
   @Override
   public long bytesStoredBy(String client) {
     return backend.counts.size(client).bytes()
-        + files().heldBytes(client)
+        + files().neededBytes(client)
         + read(() -> backend.retention.bytesSparedFor(client));
   }
 

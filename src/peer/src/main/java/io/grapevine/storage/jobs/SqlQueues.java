@@ -67,7 +67,7 @@ final class SqlQueues implements Queues {
       Defaults defaults) {}
 
   /**
-   * @param changed makes all requesters look at the rules
+   * @param changed a callback that makes all requesters look at the rules
    */
   SqlQueues(Database database, QueueCounts counts, InstantSource clock, Runnable changed) {
     this.database = database;

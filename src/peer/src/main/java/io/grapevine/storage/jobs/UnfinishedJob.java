@@ -40,9 +40,10 @@ final class UnfinishedJob {
   /**
    * Something that waits for a write.
    *
-   * @param event absent if the history gets no entry
+   * @param event the new entry of the history, or null if it gets none
    * @param after the job with this and all earlier entries
-   * @param backoff present if the job returns to the store, for this time at least
+   * @param backoff the minimum time for which the job returns to the store, or null if it does not
+   *     return
    */
   private record Pending(
       @Nullable JobEvent event,
@@ -55,8 +56,9 @@ final class UnfinishedJob {
    * What one write makes of the job's row.
    *
    * @param parts how many of the pending entries it covers
-   * @param starts of the awards among them, as a rate limit counts them
-   * @param backoff present if the job returns to the store, for this time at least
+   * @param starts the number of starts among the covered awards, as a rate limit counts them
+   * @param backoff the minimum time for which the job returns to the store, or null if it does not
+   *     return
    */
   record Change(
       int parts,
@@ -106,7 +108,7 @@ final class UnfinishedJob {
   /**
    * Adds an entry. One that the history does not keep changes the job in memory only.
    *
-   * @return completed when it is durable, together with all earlier ones
+   * @return a future that completes when this entry and all earlier ones are durable
    * @throws IllegalStateException if the job does not accept it now
    */
   synchronized CompletableFuture<Void> add(JobEvent event, @Nullable Content result) {

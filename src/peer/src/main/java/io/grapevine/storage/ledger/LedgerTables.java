@@ -149,7 +149,7 @@ final class LedgerTables {
   /**
    * Deletes all envelopes before this one.
    *
-   * @param youngest as {@link #youngestBefore} gives it
+   * @param youngest the youngest deleted job of each requester, from {@link #youngestBefore}
    */
   Write deleteBefore(long envelope, Map<PeerId, JobId> youngest) {
     return batch -> {

@@ -123,7 +123,7 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
   /**
    * Opens the ledger.
    *
-   * @param maxEntries entries that are kept; up to an eighth more for a while
+   * @param maxEntries the number of entries that are kept; up to an eighth more for a while
    * @param isKept which outcomes are stored
    * @throws StoreException if the database does not work
    */

@@ -148,7 +148,7 @@ final class Bucket implements AutoCloseable {
   }
 
   /**
-   * @param hasFiles tells whether the store has any files in a bucket
+   * @param hasFiles a function that tells whether the store has any files in a bucket
    */
   Bucket(String url, String store, BooleanSupplier hasFiles) {
     Matcher parts = URL.matcher(url);

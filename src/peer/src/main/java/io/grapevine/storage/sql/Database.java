@@ -141,7 +141,7 @@ public final class Database implements AutoCloseable {
   /**
    * Opens a database.
    *
-   * @param wrapper wraps the connections of the writer, for tests
+   * @param wrapper a function that wraps the connections of the writer, for tests
    */
   public static Database open(DatabaseConfig config, UnaryOperator<ConnectionFactory> wrapper) {
     if ((config.url().equals(MEMORY) || config.url().startsWith(SqliteFile.URL)) && !hasSqlite()) {
@@ -319,7 +319,7 @@ public final class Database implements AutoCloseable {
   /**
    * Keeps new files in an S3-compatible bucket. To be called once, before {@link #blobs}.
    *
-   * @param url null only checks that the store has no files in a bucket
+   * @param url the URL of the bucket, or null to check only that the store has no files in a bucket
    * @param store the id of this store, which is the prefix of its objects
    * @param hasWorked whether the store has used this URL before; then an outage is no failure
    * @throws StoreException if the bucket is wrong; says what to do

@@ -8,16 +8,16 @@ import org.jspecify.annotations.Nullable;
  * Address and limits of a database.
  *
  * @param url {@code jdbc:sqlite:} and the path of a file, or {@code jdbc:postgresql://host/name}
- * @param user absent for a file, and where the server asks for none
- * @param password absent in the same cases as the user
- * @param schema that has the tables on PostgreSQL; absent for the URL's {@code currentSchema}, or
- *     else {@value Database#SCHEMA}
- * @param readers connections for reading, at least 1
+ * @param user the user name, or null for a file or a server that asks for none
+ * @param password the password, or null for a file or a server that asks for none
+ * @param schema the schema that has the tables on PostgreSQL; null for the URL's {@code
+ *     currentSchema}, or else {@value Database#SCHEMA}
+ * @param readers the number of connections for reading, at least 1
  * @param patience how long a group of writes is retried when the connection breaks
- * @param maxQueue most writes that wait
- * @param maxQueueBytes most bytes of all writes that wait, approximately
- * @param folder for the peer's files, unless an SQLite file has them beside it; absent for a
- *     temporary one
+ * @param maxQueue the maximum number of writes that wait
+ * @param maxQueueBytes the maximum number of bytes of all writes that wait, approximately
+ * @param folder the folder for the peer's files, unless an SQLite file has them beside it; null for
+ *     a temporary one
  */
 public record DatabaseConfig(
     String url,

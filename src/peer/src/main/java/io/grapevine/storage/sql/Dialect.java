@@ -82,7 +82,7 @@ public enum Dialect {
   /**
    * Describes a failure for an operator: what happened, where, and what to do.
    *
-   * @param database its name for an operator
+   * @param database the name of the database in messages for the operator
    */
   String describe(String database, SQLException failure) {
     String reason = StoreException.reason(failure);
@@ -160,7 +160,8 @@ public enum Dialect {
    * SQLite, where a statement costs little, runs it for each row. The statement must have no other
    * parameters.
    *
-   * @param columns names with the types of PostgreSQL, such as {@code id bytea, size bigint}
+   * @param columns the column names with their PostgreSQL types, such as {@code id bytea, size
+   *     bigint}
    */
   String rows(String columns) {
     String column = "(\\w+) (\\w+)";

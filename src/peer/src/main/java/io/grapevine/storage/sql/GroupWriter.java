@@ -126,7 +126,7 @@ public final class GroupWriter implements AutoCloseable {
   }
 
   /**
-   * @param database its name for an operator
+   * @param database the name of the database in messages for the operator
    */
   GroupWriter(
       SqlParser parser,
@@ -148,8 +148,9 @@ public final class GroupWriter implements AutoCloseable {
   /**
    * Submits a write that belongs to running work.
    *
-   * @return done when the write is durable, however long that takes; fails with {@link
-   *     StoreException} if it may not be, or with the exception of the write itself
+   * @return a future that completes when the write is durable, however long that takes. It fails
+   *     with {@link StoreException} if the write may not be durable, or with the exception of the
+   *     write itself
    */
   public CompletableFuture<Void> submit(Write write) {
     return submit(write, 0);
@@ -158,7 +159,7 @@ public final class GroupWriter implements AutoCloseable {
   /**
    * Submits a write that belongs to running work.
    *
-   * @param bytes that the write carries, approximately
+   * @param bytes the approximate size of the write in bytes
    */
   public CompletableFuture<Void> submit(Write write, long bytes) {
     return submit(write, bytes, Duration.ZERO);

@@ -56,7 +56,7 @@ final class Migrations {
   private record Applied(int version, int oldest, String checksum, String release) {}
 
   /**
-   * @param store its name for an operator
+   * @param store the name of the store in messages for the operator
    */
   Migrations(SqlParser parser, String store) {
     this.parser = parser;

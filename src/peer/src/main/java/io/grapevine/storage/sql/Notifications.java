@@ -70,7 +70,8 @@ public final class Notifications implements AutoCloseable {
   private @Nullable PGConnection session;
 
   /**
-   * @param source of the listening connection; null if no other process can use the database
+   * @param source the data source of the listening connection; null if no other process can use the
+   *     database
    * @param mayListen false behind a pooler, where {@code LISTEN} would stay with a session that
    *     other clients get next
    * @param isShared whether the source has only one connection, which also serves the reads

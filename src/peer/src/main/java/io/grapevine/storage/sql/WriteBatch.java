@@ -84,7 +84,8 @@ public final class WriteBatch {
    * Runs a query before the next statement, and in the same round trip. It runs only once for a
    * group.
    *
-   * @param ifEmpty runs if there is no row, and may throw to roll the transaction back
+   * @param ifEmpty a callback that runs if there is no row, and may throw to roll the transaction
+   *     back
    */
   public void defer(Sql sql, Runnable ifEmpty) throws SQLException {
     if (confirmed.add(List.of(sql.text(), sql.values()))) {
@@ -117,7 +118,8 @@ public final class WriteBatch {
   /**
    * Adds a row to a statement that must affect at least one row of its table.
    *
-   * @param otherwise supplies the exception with which the write fails if the update count is 0
+   * @param otherwise a function that supplies the exception with which the write fails if the
+   *     update count is 0
    */
   public void addRequired(Sql sql, Supplier<? extends RuntimeException> otherwise)
       throws SQLException {

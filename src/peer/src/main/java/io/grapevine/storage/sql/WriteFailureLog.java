@@ -19,7 +19,7 @@ final class WriteFailureLog {
   private long failures;
 
   /**
-   * @param store its name for an operator
+   * @param store the name of the store in messages for the operator
    */
   WriteFailureLog(String store) {
     this.store = store;
@@ -28,7 +28,7 @@ final class WriteFailureLog {
   /**
    * Writes failed because the store does not work.
    *
-   * @param nanos the time
+   * @param nanos the current time in nanoseconds
    * @return the line to log, if any
    */
   @Nullable String failed(int writes, String why, long nanos) {

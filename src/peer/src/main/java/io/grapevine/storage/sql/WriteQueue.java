@@ -181,7 +181,7 @@ final class WriteQueue {
    * A write in the queue.
    *
    * @param delay how long it may wait for other writes to share its commit
-   * @param done completed when it is durable
+   * @param done a future that completes when it is durable
    * @param since when it was submitted, by {@link System#nanoTime}
    */
   record Waiting(Write write, long size, Duration delay, CompletableFuture<Void> done, long since) {

@@ -73,7 +73,7 @@ public final class EchoHandler implements WorkHandler {
   private final int concurrency;
 
   /**
-   * @param concurrency runs at once on one worker
+   * @param concurrency the number of concurrent runs on one worker
    */
   public EchoHandler(int concurrency) {
     this.concurrency = concurrency;

@@ -66,10 +66,10 @@ public final class Availability {
   }
 
   /**
-   * @param hours absent for the whole day
+   * @param hours the working hours, or null for the whole day
    * @param onlyWhenIdle whether the machine works only while other programs hardly use it
-   * @param clock in the time zone of the hours
-   * @param loadByOthers share of the processors that other processes use now, 0 to 1
+   * @param clock a clock in the time zone of the hours
+   * @param loadByOthers the share of the processors that other processes use now, 0 to 1
    */
   public Availability(
       MachinePause pause,

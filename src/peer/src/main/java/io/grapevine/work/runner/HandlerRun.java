@@ -134,7 +134,7 @@ final class HandlerRun {
   /**
    * Interrupts the handler; false if the run was stopped before or is over.
    *
-   * @param reason is reported in place of what the handler returns
+   * @param reason the result that is reported in place of what the handler returns
    */
   synchronized boolean stop(RunResult reason) {
     isOverdue = false;

@@ -7,11 +7,11 @@ import java.time.Duration;
 /**
  * Limits of the runner.
  *
- * @param folder takes the files of results
+ * @param folder the folder for the files of results
  * @param self the peer whose worker this is
  * @param stopGrace how long an interrupted handler may take to return before its thread counts as
  *     stuck
- * @param progressInterval shortest time between two reports of progress of one run
+ * @param progressInterval the shortest time between two reports of progress of one run
  * @param sharedSlots the slots of the types that have no concurrency of their own
  */
 public record RunnerConfig(

@@ -22,7 +22,7 @@ final class SecretMembers {
   /**
    * Returns the same object if there is nothing to hide, else JSON with one value on each line.
    *
-   * @param payload of a job, or the lines of a batch
+   * @param payload the payload of a job, or the lines of a batch
    */
   static Content hidden(Content payload, Set<String> members) {
     ByteArrayOutputStream lines = new ByteArrayOutputStream();

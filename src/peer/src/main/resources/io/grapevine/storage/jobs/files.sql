@@ -128,9 +128,9 @@ SELECT digest, client, state, since, size FROM ${schema}.client_files WHERE stat
 
 -- name: evictable_uses
 -- It does not trust the stored states, since a job may have come to need the file after their review.
-SELECT * FROM (SELECT *, CASE WHEN needed_by IS NOT NULL OR fresh_since > :fresh_after THEN 1 ELSE 0 END AS is_held
+SELECT * FROM (SELECT *, CASE WHEN needed_by IS NOT NULL OR fresh_since > :fresh_after THEN 1 ELSE 0 END AS is_needed
   FROM (${uses}) facts) each_use
-WHERE digest = :digest AND client = :client AND is_held = 0 LIMIT :limit
+WHERE digest = :digest AND client = :client AND is_needed = 0 LIMIT :limit
 
 -- name: any_use_of_file
 ${uses} WHERE digest = :digest AND used.client = :client LIMIT 1

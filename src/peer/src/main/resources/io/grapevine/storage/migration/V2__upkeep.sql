@@ -6,7 +6,7 @@
 
 ALTER TABLE jobs ADD COLUMN released INTEGER; -- 1 once its client has ended the hour for which its files must stay
 
-ALTER TABLE file_uses ADD COLUMN state INTEGER NOT NULL DEFAULT 5; -- see FileState; a new use is held
+ALTER TABLE file_uses ADD COLUMN state INTEGER NOT NULL DEFAULT 5; -- see FileState; a new use is needed
 ALTER TABLE file_uses ADD COLUMN review_at BIGINT DEFAULT 0;       -- when that state is computed again, if ever
 ALTER TABLE file_uses ADD COLUMN depends_on ${bytes};              -- the job whose change may change that state
 DROP INDEX file_uses_by_digest;

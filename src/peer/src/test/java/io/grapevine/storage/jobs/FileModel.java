@@ -118,7 +118,7 @@ final class FileModel {
     Node root = use.job.root;
     boolean isOwnPayload = use.job == root && use.role == Role.PAYLOAD;
     if (root.isNeeded()) {
-      return FileState.HELD;
+      return FileState.NEEDED;
     } else if (isOwnPayload && root.hasSucceeded) {
       return FileState.SPENT_PAYLOAD;
     } else if (root.isReleased) {
@@ -132,7 +132,7 @@ final class FileModel {
   /** The highest state that each client has for each of its files. */
   Map<ClientFile, FileState> files() {
     Map<ClientFile, FileState> files = new HashMap<>();
-    uploads.keySet().forEach(it -> files.put(it, FileState.HELD));
+    uploads.keySet().forEach(it -> files.put(it, FileState.NEEDED));
     uses.forEach(
         it -> files.merge(it.file(), state(it), BinaryOperator.maxBy(Comparator.naturalOrder())));
     return files;

@@ -319,10 +319,10 @@ class FileRetentionModelTest {
     private void advanceParent(Node job) {
       SqlBackend backend = store.backend;
       var context =
-          new Parent.Context(SELF, backend, backend.tables, backend.trees, this, () -> now);
+          new ParentStep.Context(SELF, backend, backend.tables, backend.trees, this, () -> now);
       try {
-        Parent.takeStep(context, job.spec.id(), false);
-        Parent.takeStep(context, job.spec.id(), false);
+        ParentStep.takeStep(context, job.spec.id(), false);
+        ParentStep.takeStep(context, job.spec.id(), false);
       } catch (IOException failed) {
         throw new UncheckedIOException(failed);
       }
@@ -362,7 +362,7 @@ class FileRetentionModelTest {
           .isEqualTo(reviewed.size() - left.size());
       Map<String, Long> quotas = accounts(reviewed).byClient(FileState.IN_QUOTA);
       for (String client : CLIENTS) {
-        assertThat(files.heldBytes(client))
+        assertThat(files.neededBytes(client))
             .as("the quota of %s", client)
             .isEqualTo(quotas.getOrDefault(client, 0L) + (client.equals(charged) ? 1 : 0));
       }

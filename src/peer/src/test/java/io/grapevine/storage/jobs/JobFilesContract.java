@@ -169,12 +169,12 @@ abstract class JobFilesContract {
   @Test
   void fileCountsOnceInTheQuotaOfEachClientThatHasIt() {
     Stream.of("ada", "ada", "bob").forEach(client -> submit(client, file("model"), later()));
-    assertThat(store.files().heldBytes("ada")).isEqualTo(SIZE);
+    assertThat(store.files().neededBytes("ada")).isEqualTo(SIZE);
 
     assertThat(retain(0, AFTER_THE_HOUR)).containsExactly("model");
 
-    assertThat(store.files().heldBytes("ada")).isEqualTo(SIZE);
-    assertThat(store.files().heldBytes()).isEqualTo(2 * SIZE);
+    assertThat(store.files().neededBytes("ada")).isEqualTo(SIZE);
+    assertThat(store.files().neededBytes()).isEqualTo(2 * SIZE);
     assertThat(store.queue().size("ada").bytes()).isLessThan(1_000);
     assertThat(store.files().newBytes("ada", Stream.of("model", "new", "new").map(this::blob)))
         .isEqualTo(SIZE);
@@ -255,13 +255,13 @@ abstract class JobFilesContract {
   void resultCountsInTheQuotaForAnHourAndItsJobOutlivesIt() {
     JobId job = run("ada", "a", file("A"));
     assertThat(retain(0, WITHIN_THE_HOUR)).containsExactly("A");
-    assertThat(store.files().heldBytes("ada")).isEqualTo(SIZE);
+    assertThat(store.files().neededBytes("ada")).isEqualTo(SIZE);
     assertThat(store.files().isAnyGone(job, file("A"))).isFalse();
 
     assertThat(retain(0, AFTER_THE_HOUR)).isEmpty();
 
     store.backend.cache.clear();
-    assertThat(store.files().heldBytes("ada")).isZero();
+    assertThat(store.files().neededBytes("ada")).isZero();
     assertThat(ended(job).status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(store.files().isAnyGone(job, store.result(job).orElseThrow())).isTrue();
   }
@@ -315,7 +315,7 @@ abstract class JobFilesContract {
     store.files().upload("ada", blob("used"));
     store.files().upload("ada", blob("unused"));
     assertThat(retain(0, WITHIN_THE_HOUR)).containsExactly("unused", "used");
-    assertThat(store.files().heldBytes("ada")).isEqualTo(2 * SIZE);
+    assertThat(store.files().neededBytes("ada")).isEqualTo(2 * SIZE);
 
     run("ada", "used", DONE);
     run("bob", "unused", DONE);
@@ -608,8 +608,8 @@ abstract class JobFilesContract {
   private void takeSteps() throws IOException {
     for (JobId parent : parents("TRUE")) {
       try {
-        Parent.takeStep(context(InstantSource.system()), parent, false);
-      } catch (Parent.OvertakenException _) {
+        ParentStep.takeStep(context(InstantSource.system()), parent, false);
+      } catch (ParentStep.OvertakenException _) {
         // The next step reads the parent again.
       }
     }
@@ -622,9 +622,9 @@ abstract class JobFilesContract {
         .list();
   }
 
-  Parent.Context context(InstantSource clock) {
+  ParentStep.Context context(InstantSource clock) {
     SqlBackend backend = store.backend;
-    return new Parent.Context(
+    return new ParentStep.Context(
         peer.id(), backend, backend.tables, backend.trees, peer.coordination.childPolicy(), clock);
   }
 

@@ -206,10 +206,10 @@ abstract class JobTreesContract {
 
   @Test
   void restartAfterEveryCommitMakesEachChildAndTheLastStepOnce() throws IOException {
-    int count = Parent.PORTION + 1;
+    int count = ParentStep.PORTION + 1;
     storageOf(store).queues().setPaused(ECHO, true);
     JobId parent = waiting(split(echoes(count) + LAST));
-    for (int made : List.of(0, Parent.PORTION, count)) {
+    for (int made : List.of(0, ParentStep.PORTION, count)) {
       commitOnce(parent);
       restart();
       assertThat(rows("children")).isEqualTo(made);
@@ -232,7 +232,7 @@ abstract class JobTreesContract {
     JobId parent = waiting(split(UNSERVED));
     ChildPolicy frozen = before("entry", () -> turn(parent, policy()));
 
-    assertThatExceptionOfType(Parent.OvertakenException.class)
+    assertThatExceptionOfType(ParentStep.OvertakenException.class)
         .isThrownBy(() -> turn(parent, frozen));
     assertThat(rows("jobs")).isEqualTo(2);
   }
@@ -363,8 +363,8 @@ abstract class JobTreesContract {
   @EnumSource(names = {"CANCELLED", "EXPIRED"})
   void cancellationOrTimeoutReachesAllDescendants(JobStatus end) {
     tend();
-    JobId parent = split(nested(UNSERVED.repeat(Parent.PORTION + 1)));
-    await(() -> rows("children") == Parent.PORTION + 2);
+    JobId parent = split(nested(UNSERVED.repeat(ParentStep.PORTION + 1)));
+    await(() -> rows("children") == ParentStep.PORTION + 2);
     if (end == JobStatus.CANCELLED) {
       peer.coordination.cancel(parent, "enough");
     } else {
@@ -384,7 +384,7 @@ abstract class JobTreesContract {
 
     assertThat(ended(parent).status()).isEqualTo(end);
     assertThat(rows("jobs WHERE parent IS NOT NULL AND outcome = 'CANCELLED'"))
-        .isEqualTo(Parent.PORTION + 2);
+        .isEqualTo(ParentStep.PORTION + 2);
   }
 
   @Test
@@ -682,8 +682,8 @@ abstract class JobTreesContract {
 
   private void turn(PeerId requester, JobId parent, ChildPolicy policy) {
     try {
-      Parent.takeStep(
-          new Parent.Context(
+      ParentStep.takeStep(
+          new ParentStep.Context(
               requester,
               store.backend,
               tables(),

@@ -227,7 +227,7 @@ class ReleasedStoreTest {
       assertThat(List.of(LOGO, "one", LOGO + " one", "two", "credits"))
           .filteredOn(text -> !database.blobs().contains(blob(text).digest(), text.length()))
           .containsExactly("one");
-      assertThat(store.files().heldBytes("eve"))
+      assertThat(store.files().neededBytes("eve"))
           .isEqualTo(2L * LOGO.length() + " one".length() + 2L * FileFolder.MIN_FILE_BYTES);
     }
   }
@@ -321,8 +321,8 @@ class ReleasedStoreTest {
   }
 
   private static void takeStep(SqlBackend backend, JobId parent) throws IOException {
-    Parent.takeStep(
-        new Parent.Context(
+    ParentStep.takeStep(
+        new ParentStep.Context(
             backend.self,
             backend,
             backend.tables,

@@ -283,7 +283,7 @@ abstract class StoredQueueContract {
     long inRow = result.hasBlobs() ? PackedContent.pack(result).length : size;
     await().atMost(Duration.ofSeconds(90)).until(() -> store.queue().size("ada").bytes() == inRow);
     storageOf(store).fileRetention.apply();
-    assertThat(store.files().heldBytes("ada")).isEqualTo(result.hasBlobs() ? size : 0);
+    assertThat(store.files().neededBytes("ada")).isEqualTo(result.hasBlobs() ? size : 0);
     store.claim(StoredJobs.claimWithoutAwards(Lanes.of(chained.spec().withPayload(result)), 1));
     Content payload =
         Job.of(owner.await(Claimed.class, _ -> true).jobs().getFirst().history()).spec().payload();

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 public final class DamagedDataException extends IOException {
 
   /**
-   * @param message for an operator: which bytes, and in which store
+   * @param message a message for an operator: which bytes, and in which store
    */
   public DamagedDataException(String message) {
     super(message);

@@ -75,7 +75,7 @@ public record Digest(String hex) {
    * The HMAC-SHA256 (RFC 2104) of a content. Without the key, a guess of the content cannot be
    * checked.
    *
-   * @param key at least one byte
+   * @param key a key of at least one byte
    */
   public static Digest hmac(byte[] key, byte[] content) {
     try {

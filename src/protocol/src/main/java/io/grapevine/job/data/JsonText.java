@@ -70,7 +70,7 @@ public final class JsonText {
    * Extracts the named members of a JSON object of any size, as strings. The map is empty if the
    * text is not an object.
    *
-   * @param names of members whose values are short, and neither objects nor arrays
+   * @param names the names of members whose values are short, and neither objects nor arrays
    */
   public static Map<String, String> members(Bytes text, Set<String> names) {
     Map<String, String> members = new LinkedHashMap<>();

@@ -31,7 +31,7 @@ public final class WellFormedText {
    * The same text, well formed and shortened to a limit. An ellipsis replaces the middle, since an
    * error often has its cause at the end.
    *
-   * @param maxLength in characters, at least 3
+   * @param maxLength the maximum length in characters, at least 3
    */
   public static String shortened(String text, int maxLength) {
     if (text.length() <= maxLength) {

@@ -18,11 +18,12 @@ import org.jspecify.annotations.Nullable;
  * The message in which a peer periodically describes itself to all others. It feeds the peer
  * directory, but jobs are awarded on bids, not on announcements.
  *
- * @param name of the peer, see {@link #isName}; empty if it has none. Not verified, and not unique
+ * @param name the name of the peer, see {@link #isName}; empty if it has none. Not verified, and
+ *     not unique
  * @param workTypes what the peer does at the moment; empty for a peer without a worker
- * @param load absent for a peer without a worker
- * @param version of its software
- * @param attributes of the machine, such as its processors and its memory
+ * @param load the load of the peer's worker, or null if it has no worker
+ * @param version the version of its software
+ * @param attributes the attributes of the machine, such as its processors and its memory
  * @param interval the mean time between its announcements, see {@link #intervalAmong}
  * @param pausedFor the rest of the time for which its owner has paused it; zero if it is not paused
  * @param capabilities the optional parts of the protocol that the peer has, among them unknown ones

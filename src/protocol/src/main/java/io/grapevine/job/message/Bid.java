@@ -10,17 +10,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * A worker's answer to an offer: it reserves slots for the requester's jobs of this kind.
  *
- * @param offer id of the offer
+ * @param offer the id of the offer
  * @param worker the bidder; proven by the stream on which the bid came
- * @param reservation names the slots; quoted by the awards
- * @param slots number of slots, 1 to {@value #MAX_SLOTS}
- * @param inUse further slots in which such jobs of this requester run; absent if the worker does
- *     not report it
+ * @param reservation the id of the reserved slots, which the awards quote
+ * @param slots the number of slots, 1 to {@value #MAX_SLOTS}
+ * @param inUse the number of further slots in which such jobs of this requester run; null if the
+ *     worker does not report it
  * @param validFor how long the slots are reserved, from receipt
- * @param maxPayloadSize largest payload that the worker accepts, in bytes
- * @param load of the worker
+ * @param maxPayloadSize the largest payload that the worker accepts, in bytes
  * @param runTime how long such a job takes there; absent if the worker has not done one yet
- * @param attributes of the worker
  */
 public record Bid(
     long offer,

@@ -16,14 +16,14 @@ import java.util.TreeSet;
  * A requester's call for slots for its waiting jobs of one kind. Workers answer with a {@link Bid}
  * or a {@link Refusal}. An offer reveals nothing about the payloads.
  *
- * @param id unique for this requester, also after a restart
- * @param type work type of the jobs
+ * @param id an id that is unique for this requester, also after a restart
  * @param requester the peer that gets the bids
- * @param jobs number of waiting jobs, 1 to {@value #MAX_JOBS}
- * @param priority the highest one among them
+ * @param jobs the number of waiting jobs, 1 to {@value #MAX_JOBS}
+ * @param priority the highest priority among the waiting jobs
  * @param sample the part of the workers that may answer
- * @param requirements conditions that a worker must meet; at most {@value Requirements#MAX_COUNT}
- * @param workers the only ones that may answer; empty for any
+ * @param requirements the conditions that a worker must meet; at most {@value
+ *     Requirements#MAX_COUNT}
+ * @param workers the only workers that may answer; empty for any
  */
 public record Offer(
     long id,

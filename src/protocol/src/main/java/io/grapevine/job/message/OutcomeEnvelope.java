@@ -9,7 +9,7 @@ import java.util.List;
  * Outcomes of one requester under one signature.
  *
  * @param signed the envelope as it is sent and stored
- * @param outcomes at least one, in the order of the envelope
+ * @param outcomes at least one outcome, in the order of the envelope
  */
 public record OutcomeEnvelope(Bytes signed, List<Outcome> outcomes) {
   /** The signer. */

@@ -10,8 +10,9 @@ import java.util.TreeMap;
  * The attributes of a worker, such as {@code region}, {@code cpus} or {@code memory-mb}. Clients
  * can require them.
  *
- * @param values at most {@value #MAX_COUNT}; names of 1 to {@value #MAX_NAME_LENGTH} characters,
- *     values of at most {@value #MAX_VALUE_LENGTH}, all of printable ASCII
+ * @param values the values by name, at most {@value #MAX_COUNT}; names of 1 to {@value
+ *     #MAX_NAME_LENGTH} characters, values of at most {@value #MAX_VALUE_LENGTH}, all of printable
+ *     ASCII
  */
 public record Attributes(SortedMap<String, String> values) {
   /** The maximum number of attributes of one worker. */

@@ -3,11 +3,11 @@ package io.grapevine.job.selection;
 /**
  * The load of a worker, by its own account.
  *
- * @param running attempts that run now
- * @param reserved slots that are reserved for requesters and not in use
+ * @param running the number of attempts that run now
+ * @param reserved the number of slots that are reserved for requesters and not in use
  * @param slots how many attempts can run at once, at least 1
- * @param cpu share of the machine's processors in use, 0 to 1
- * @param memory share of the memory available to the peer in use, 0 to 1
+ * @param cpu the share of the machine's processors in use, 0 to 1
+ * @param memory the share of the memory available to the peer in use, 0 to 1
  */
 public record Load(int running, int reserved, int slots, double cpu, double memory) {
   /**

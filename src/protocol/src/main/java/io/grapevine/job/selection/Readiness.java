@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
  * @param isFault whether the obstacle is something that an operator should remove
  * @param attributes attributes that jobs can require besides those of the worker, such as the paper
  *     in a printer
- * @param slots most jobs at once among those that get the same attributes; 0 if only the limit of
- *     the work type applies
- * @param slotGroup jobs with the same one share these slots, whatever their attributes; may be
- *     empty
+ * @param slots the maximum number of jobs at once among those that get the same attributes; 0 if
+ *     only the limit of the work type applies
+ * @param slotGroup the name of a group whose jobs share these slots, whatever their attributes; may
+ *     be empty
  */
 public record Readiness(
     @Nullable String obstacle,

@@ -1,12 +1,6 @@
 package io.grapevine.job.selection;
 
-/**
- * A condition on one attribute of a worker.
- *
- * @param attribute name of the attribute
- * @param comparison kind of comparison
- * @param value required value
- */
+/** A condition on one attribute of a worker. */
 public record Requirement(String attribute, Comparison comparison, String value) {
   /**
    * @throws IllegalArgumentException if the attribute or value is too long, or if no worker can

@@ -5,8 +5,8 @@ import java.util.List;
 /**
  * A client's requirements for the worker of a job.
  *
- * @param hard conditions that a worker must meet
- * @param soft conditions that a worker should meet
+ * @param hard the conditions that a worker must meet
+ * @param soft the conditions that a worker should meet
  */
 public record Requirements(List<Requirement> hard, List<Requirement> soft) {
   /** The maximum number of requirements of one job, hard and soft together. */

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
  * What the requester knew of a worker when it awarded a job.
  *
  * @param free the number of slots that the worker reserved for such jobs
- * @param expectedIn time from the award to the result; absent if no such run is known
- * @param load of the worker by its latest bid, and the awards and results since
+ * @param expectedIn the time from the award to the result; null if no such run is known
+ * @param load the load of the worker by its latest bid, and the awards and results since
  * @param standing whether the worker could have had the job
  * @param answer the bid that reserved its slot, or else its latest answer; absent if it has
  *     answered no offer since the requester started

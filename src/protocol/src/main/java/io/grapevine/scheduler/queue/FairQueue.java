@@ -63,7 +63,7 @@ public final class FairQueue {
    * The place of a job, which it keeps when it waits again.
    *
    * @param since when it began to wait, by the queue's logical clock
-   * @param serial orders the jobs that share that time
+   * @param serial a serial number that orders jobs with the same {@code since}
    */
   public record Place(Priority priority, long since, long serial) {}
 

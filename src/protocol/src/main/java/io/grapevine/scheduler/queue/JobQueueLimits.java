@@ -5,10 +5,11 @@ import java.time.Duration;
 /**
  * Limits of the jobs that a requester has in memory. Payloads that are on the disk do not count.
  *
- * @param maxActive jobs that have a worker; 0 for a peer that accepts no requests
- * @param maxActiveBytes bytes of their payloads
- * @param maxWaiting jobs that wait for a slot
- * @param maxWaitingBytes bytes of their payloads
+ * @param maxActive the maximum number of jobs that have a worker; 0 for a peer that accepts no
+ *     requests
+ * @param maxActiveBytes the maximum total size of the active jobs' payloads, in bytes
+ * @param maxWaiting the maximum number of jobs that wait for a slot
+ * @param maxWaitingBytes the maximum total size of the waiting jobs' payloads, in bytes
  */
 public record JobQueueLimits(
     int maxActive, long maxActiveBytes, int maxWaiting, long maxWaitingBytes) {

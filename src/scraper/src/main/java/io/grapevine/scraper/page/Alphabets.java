@@ -51,7 +51,7 @@ final class Alphabets {
   /**
    * Chooses the character set of a text.
    *
-   * @param detected what a detector takes it for
+   * @param detected the character set that a detector has guessed
    */
   static Charset choose(byte[] text, Charset detected) {
     if (!isLatin(text)) {

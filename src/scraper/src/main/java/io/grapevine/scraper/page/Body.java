@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The bytes of a document.
  *
- * @param bytes must not be changed
+ * @param bytes the content, which must not be changed
  * @param truncated whether more bytes should follow: the stream broke, or is longer than its limit
  */
 @SuppressWarnings("ArrayRecordComponent") // Neither compared nor kept.

@@ -25,8 +25,8 @@ public final class ContentCodings {
   /**
    * Decodes a body.
    *
-   * @param codings value of the header; empty if there is none
-   * @param maxSize of the result, and of each step before it
+   * @param codings the value of the header; empty if there is none
+   * @param maxSize the maximum size in bytes of the result, and of each step before it
    * @throws IOException if it is not what the header announces, and no text either
    */
   public static Body decode(Body sent, String codings, int maxSize) throws IOException {

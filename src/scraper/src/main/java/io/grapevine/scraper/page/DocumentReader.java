@@ -70,8 +70,8 @@ public final class DocumentReader {
   private final Set<Omission> leftOut = EnumSet.noneOf(Omission.class);
 
   /**
-   * @param address against which links are resolved
-   * @param type as announced, which may be wrong
+   * @param address the URL against which links are resolved
+   * @param type the media type as announced, which may be wrong
    */
   public DocumentReader(String address, MediaType type, HtmlContent.Limits limits) {
     this.address = address;

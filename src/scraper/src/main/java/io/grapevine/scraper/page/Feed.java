@@ -25,8 +25,8 @@ import tools.jackson.databind.JsonNode;
  * A feed: RSS of any version, Atom (RFC 4287) or JSON Feed 1.1; or a list of feeds in OPML 2.0. A
  * missing text is empty.
  *
- * @param language BCP 47 tag
- * @param entries in the order of the feed
+ * @param language the BCP 47 language tag
+ * @param entries the entries in the order of the feed
  */
 record Feed(String title, String description, String language, List<FeedEntry> entries) {
   /** Entries that are read: more than fit into a result. */
@@ -148,7 +148,7 @@ record Feed(String title, String description, String language, List<FeedEntry> e
   /**
    * The text without markup. Atom says whether it has any (RFC 4287 section 3.1); RSS does not.
    *
-   * @param html what shows that a text of RSS is HTML
+   * @param html the pattern that shows that an RSS text is HTML
    */
   private static String text(Element element, Pattern html) {
     String content = PlainText.shorten(content(element), MAX_MARKUP_LENGTH);

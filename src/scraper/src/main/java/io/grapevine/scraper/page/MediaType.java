@@ -8,8 +8,9 @@ import java.util.regex.Pattern;
  * The type that a {@code Content-Type} header names. A header with several types, as broken servers
  * send it, names the last one (Fetch Standard, "extract a MIME type").
  *
- * @param essence in lower case, such as {@code text/html}; empty if there is none
- * @param charset label as it was sent; empty if there is none
+ * @param essence the type and subtype in lower case, such as {@code text/html}; empty if there is
+ *     none
+ * @param charset the charset label as it was sent; empty if there is none
  */
 public record MediaType(String essence, String charset) {
   private static final Pattern ESSENCE = Pattern.compile("\\s*([\\w.+-]+/[\\w.+-]+)");

@@ -20,8 +20,8 @@ import java.util.concurrent.locks.ReentrantLock;
  * heap or run for hours, so a process of its own reads it, with little memory and for a short time.
  * What it printed until its end is the result. One such process runs at a time.
  *
- * @param title empty if there is none
- * @param language BCP 47 tag, or empty
+ * @param title the title, or empty if there is none
+ * @param language the BCP 47 language tag, or empty
  * @param truncated whether some pages are missing, or all since the document is damaged or needs a
  *     password
  */
@@ -52,7 +52,7 @@ record PdfText(String title, String language, String text, boolean truncated) {
   /**
    * Reads a document.
    *
-   * @param maxLength of the text; the process ends when it has printed more
+   * @param maxLength the maximum length of the text; the process ends when it has printed more
    */
   static PdfText read(byte[] document, int maxLength) throws InterruptedException {
     ONE.lockInterruptibly();

@@ -43,7 +43,7 @@ public final class Refresh {
    * The URL that a response redirects to by a refresh. It may be relative.
    *
    * @param header the value of the {@code Refresh} header; empty if there is none
-   * @param address of the document
+   * @param address the URL of the document
    * @param isSuccess whether the status is 2xx. An error page that leads to the home page after
    *     some seconds is still an error
    */

@@ -10,10 +10,10 @@ import tools.jackson.databind.JsonNode;
 /**
  * A document of the web, read as what it is.
  *
- * @param content title, links and whatever else it says of itself
+ * @param content the title, links and whatever else it says of itself
  * @param text what a person reads; of JSON only the beginning of a value that is too long
  * @param leftOut why parts of the document are missing
- * @param entries of a feed
+ * @param entries the entries of a feed
  * @param json the value of a JSON document
  * @param isSitemapIndex whether the links are further sitemaps
  */

@@ -58,8 +58,8 @@ final class Browser {
   private final Optional<String> obstacle;
 
   /**
-   * @param program empty to search the {@code PATH}. Under root it is tried once, since only a
-   *     script that changes the user can work
+   * @param program the browser's executable, or empty to search the {@code PATH}. Under root it is
+   *     tried once, since only a script that changes the user can work
    */
   Browser(String program, TargetAddresses addresses) {
     this.program =
@@ -117,7 +117,7 @@ final class Browser {
   /**
    * The page after its scripts have run.
    *
-   * @param page as the site sent it
+   * @param page the page as the site sent it
    * @throws WorkFailedException if the browser fails
    */
   FetchedPage render(FetchedPage page, String userAgent, int maxSize) throws InterruptedException {

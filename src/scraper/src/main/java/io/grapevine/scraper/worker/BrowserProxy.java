@@ -41,8 +41,8 @@ final class BrowserProxy implements Closeable {
   /**
    * Listens.
    *
-   * @param maxBytes that the browser may receive
-   * @param deadline by {@link System#nanoTime}
+   * @param maxBytes the maximum number of bytes that the browser may receive
+   * @param deadline the deadline by {@link System#nanoTime}
    */
   BrowserProxy(TargetAddresses addresses, long maxBytes, long deadline) throws IOException {
     this.addresses = addresses;

@@ -36,9 +36,9 @@ import org.jspecify.annotations.Nullable;
  * The response of a target: a page, or a redirect to one. Any status is valid: a page that says
  * "not found" is a page.
  *
- * @param address that answered
+ * @param address the URL that answered
  * @param headers the values of each header, by its name in any case
- * @param body decompressed; empty for a redirect, and for media, which are not downloaded
+ * @param body the decompressed body; empty for a redirect, and for media, which are not downloaded
  * @param truncated whether a part of the body is missing
  * @param sentCharset the character set in which the site sent the page, if a browser has rewritten
  *     it
@@ -71,8 +71,9 @@ record FetchedPage(
   /**
    * Reads a response.
    *
-   * @param maxSize of the body, as sent and after decompression; the rest is cut off
-   * @param larger may give another limit for a page that was cut off
+   * @param maxSize the maximum size in bytes of the body, as sent and after decompression; the rest
+   *     is cut off
+   * @param larger a function that may give another limit for a page that was cut off
    * @throws IOException if the connection breaks before the body begins, or the body is encoded in
    *     another way than its header says
    */

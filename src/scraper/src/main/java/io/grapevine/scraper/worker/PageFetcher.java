@@ -77,7 +77,8 @@ final class PageFetcher implements AutoCloseable {
    * Fetches a page, following redirects as browsers do. Waits until this worker may make a request
    * to the site.
    *
-   * @param larger may give another limit for a page that was cut off; called on another thread
+   * @param larger a function that may give another limit for a page that was cut off; called on
+   *     another thread
    * @throws WorkFailedException if that fails
    */
   FetchedPage fetch(PageRequest request, ToIntFunction<FetchedPage> larger, WorkContext job)

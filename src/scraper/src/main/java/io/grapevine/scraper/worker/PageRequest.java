@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a client asks of {@code web-scrape}.
  *
- * @param headers of the request, in place of the usual ones
- * @param maxBytes of the page; the rest is cut off
+ * @param headers the headers of the request, in place of the usual ones
+ * @param maxBytes the maximum size in bytes of the page; the rest is cut off
  * @param render whether the scripts of the page run first
  */
 record PageRequest(

@@ -9,11 +9,9 @@ import java.util.List;
  * Limits of {@code web-scrape}.
  *
  * @param allowedTargets targets that are fetched from although they are not public
- * @param maxBodySize largest page in bytes, as sent and after decompression
- * @param fetchTimeout of the whole fetch: names, connections, redirects and bodies
- * @param limits of the content
- * @param politeness towards sites
- * @param browser program of Chromium; empty to search the {@code PATH}
+ * @param maxBodySize the largest page in bytes, as sent and after decompression
+ * @param fetchTimeout the timeout of the whole fetch: names, connections, redirects and bodies
+ * @param browser the Chromium executable; empty to search the {@code PATH}
  */
 public record ScrapeConfig(
     List<AllowedTarget> allowedTargets,
@@ -26,9 +24,9 @@ public record ScrapeConfig(
   /**
    * How the scraper limits its load on sites.
    *
-   * @param contact where their operators reach the operator of this worker: a URL or an e-mail
-   *     address, or empty
-   * @param interval between two pages of one site
+   * @param contact where the operators of sites reach the operator of this worker: a URL or an
+   *     e-mail address, or empty
+   * @param interval the time between two pages of one site
    * @param robots whether robots.txt is obeyed
    */
   public record Politeness(String contact, Duration interval, boolean robots) {}

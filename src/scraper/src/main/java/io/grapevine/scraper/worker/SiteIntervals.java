@@ -17,7 +17,7 @@ final class SiteIntervals {
   private final BoundedMap<String, Instant> next;
 
   /**
-   * @param maxSites beyond this number, the least recently used site is forgotten
+   * @param maxSites the number of sites above which the least recently used one is forgotten
    */
   SiteIntervals(int maxSites) {
     next = new BoundedMap<>(maxSites);
@@ -26,7 +26,7 @@ final class SiteIntervals {
   /**
    * Reserves the next request to a site, unless that is more than {@link #MAX_WAIT} away.
    *
-   * @param interval until the request after this one
+   * @param interval the time until the request after this one
    * @return the time until the request may be made, never negative
    */
   synchronized Duration reserve(String site, Duration interval, Instant now) {

@@ -100,7 +100,7 @@ public final class WebScrapeHandler implements ReadinessReporter, PayloadInspect
   private final HeapBudget largeBodies = HeapBudget.ofHeap(8);
 
   /**
-   * @param tls trust for https targets, usually the platform's default
+   * @param tls the TLS context for https targets, usually the platform's default
    * @param own the present addresses of this machine, which are refused
    * @param isEnabled whether this machine's worker offers the type
    */

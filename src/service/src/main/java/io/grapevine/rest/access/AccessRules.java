@@ -53,8 +53,8 @@ public final class AccessRules implements SmartInitializingSingleton {
   /**
    * One path of a controller method.
    *
-   * @param methods empty for all
-   * @param right null if the call needs no key
+   * @param methods the HTTP methods of the route, or empty for all
+   * @param right the access level that the call requires, or null if it needs no key
    */
   private record Route(PathPattern path, Set<RequestMethod> methods, @Nullable AccessLevel right) {}
 

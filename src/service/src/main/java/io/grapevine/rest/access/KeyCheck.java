@@ -24,7 +24,8 @@ final class KeyCheck implements AuthenticationManager {
   private final @Nullable JwtAuthenticationProvider issuer;
 
   /**
-   * @param scopes gives the authorities of a token; those that are rights count
+   * @param scopes the converter that extracts the authorities of a token; only those that are
+   *     access rights count
    */
   KeyCheck(Access access, @Nullable JwtDecoder decoder, JwtAuthenticationConverter scopes) {
     this.access = access;

@@ -116,7 +116,7 @@ final class KeyFilter extends OncePerRequestFilter {
   }
 
   /**
-   * @param key null if the header is malformed
+   * @param key the key that the client presented, or null if the header is malformed
    */
   private void refuse(
       @Nullable String key,

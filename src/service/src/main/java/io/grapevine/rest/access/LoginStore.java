@@ -29,7 +29,7 @@ public final class LoginStore {
    * What is kept of a token.
    *
    * @param id the digest of the token
-   * @param seal ties the token to the key that it stands for
+   * @param seal a digest that ties the token to the key that it stands for
    * @param login the id of the token from which it was derived, and with which it ends; null if it
    *     was issued for a key
    */

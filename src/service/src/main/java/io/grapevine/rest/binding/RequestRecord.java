@@ -40,7 +40,7 @@ public interface RequestRecord {
     /**
      * Reports a wrong value. Only the first error of each value is kept.
      *
-     * @param detail continues a sentence about the value, as in "must be a string"
+     * @param detail a text that continues a sentence about the value, as in "must be a string"
      * @param path the names and indexes that lead from the record to the value
      */
     void add(String detail, Object... path);

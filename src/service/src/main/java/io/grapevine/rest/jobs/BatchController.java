@@ -77,7 +77,7 @@ final class BatchController {
   /**
    * Submits a batch with the options in the query of the request.
    *
-   * @param type absent if the query has to name it
+   * @param type the work type, or null if the query has to name it
    */
   private ResponseEntity<SubmissionView<JobView>> submit(
       @Nullable WorkType type,

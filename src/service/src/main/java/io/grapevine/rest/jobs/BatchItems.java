@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The items of a batch, as a JSON document.
  *
- * @param type of the items; absent if the query names it
+ * @param type the work type of the items; null if the query names it
  * @param common an object with the members that all items share
  */
 record BatchItems(

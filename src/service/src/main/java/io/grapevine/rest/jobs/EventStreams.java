@@ -90,7 +90,7 @@ final class EventStreams implements SmartLifecycle {
   /**
    * Sends the history after the given entry, until the job is over or the client disconnects.
    *
-   * @param sent number of the last entry that the client has
+   * @param sent the number of the last entry that the client has
    * @throws ProblemException if too many streams are open
    */
   void sendHistory(
@@ -106,8 +106,8 @@ final class EventStreams implements SmartLifecycle {
   /**
    * Sends each job of this peer's store that changes, until the client disconnects.
    *
-   * @param wanted only jobs that meet these conditions
-   * @param lastEventId of the last event that the client has; null if it has none
+   * @param wanted the conditions that a job must meet to be sent
+   * @param lastEventId the id of the last event that the client has; null if it has none
    * @throws ProblemException if too many streams are open
    */
   void sendChanges(

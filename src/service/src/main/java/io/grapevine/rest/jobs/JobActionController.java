@@ -95,7 +95,7 @@ final class JobActionController {
    *
    * @param items the retries, or the cancelled or deleted jobs, the oldest first
    * @param skipped the matching jobs that were left as they are
-   * @param nextCursor continues with further jobs; null if there are none
+   * @param nextCursor the cursor that continues with further jobs; null if there are none
    */
   record Changes(List<JobView> items, List<Skipped> skipped, @Nullable String nextCursor) {}
 

@@ -74,7 +74,7 @@ final class JobChanges {
    * The jobs that changed after the given change, each with its latest change, in their order; null
    * if some changes are no longer kept.
    *
-   * @param change at least 0
+   * @param change the number of a change, at least 0
    */
   synchronized @Nullable SequencedMap<JobId, Long> after(long change) {
     if (change < gapEnd || count - change > KEPT) {

@@ -26,7 +26,8 @@ final class JobPages {
   }
 
   /**
-   * @param isShown narrows the page further, which may then have fewer items than its limit
+   * @param isShown a filter that narrows the page further, which may then have fewer items than its
+   *     limit
    */
   <T> PageView<T> read(JobQuery query, Predicate<Job> isShown, Function<Job, T> view) {
     readers.acquireUninterruptibly();

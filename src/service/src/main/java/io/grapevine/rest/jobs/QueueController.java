@@ -78,7 +78,7 @@ final class QueueController {
    * New rules for a queue. One that is absent or null stays as it is, except that null removes the
    * rate limit.
    *
-   * @param rateLimit empty to remove the limit
+   * @param rateLimit the new rate limit, or empty to remove the limit
    */
   @SuppressWarnings("NullableOptional") // As in a JSON merge patch, null differs from absent.
   record QueueChange(

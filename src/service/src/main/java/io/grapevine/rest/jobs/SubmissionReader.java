@@ -85,7 +85,7 @@ final class SubmissionReader {
   /**
    * Converts a job that is a member of a larger body.
    *
-   * @param pointer to that member, for the errors
+   * @param pointer the JSON pointer to that member, for the errors
    */
   JobRequest jobAt(
       String pointer, JobSubmission job, String client, @Nullable String idempotencyKey) {
@@ -114,7 +114,7 @@ final class SubmissionReader {
   /**
    * Reads a request whose options are in the query.
    *
-   * @param type absent if the query has to name it
+   * @param type the work type, or null if the query has to name it
    */
   JobRequest fromQuery(SubmissionParameters query, @Nullable WorkType type, Content payload) {
     // The query becomes the JSON of a job, so that the same constraints apply to both.

@@ -107,7 +107,7 @@ final class Submissions {
   /**
    * The problem for a job that was not accepted.
    *
-   * @param pointer to the job in the body of the request
+   * @param pointer the JSON pointer to the job in the body of the request
    */
   static ProblemException refusal(Submission answer, Content payload, String pointer) {
     return switch (answer) {
@@ -166,7 +166,7 @@ final class Submissions {
    * Cancels a job, and waits some seconds at most until that is in the store, so that a crash
    * cannot undo it.
    *
-   * @return empty if it is unknown
+   * @return the job, or empty if it is unknown
    * @throws ProblemException if it ended in another way before
    * @throws StoreAccessException if the outcome is not in the store in time
    */

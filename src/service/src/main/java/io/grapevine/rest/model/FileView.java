@@ -19,7 +19,7 @@ import org.springframework.web.util.UriUtils;
  * A file of a payload or result.
  *
  * @param place the JSON pointer of its null; empty if it is the whole value
- * @param gone present if retention has deleted it
+ * @param gone true if retention has deleted the file, otherwise null
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record FileView(

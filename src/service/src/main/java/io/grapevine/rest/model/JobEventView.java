@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One event of a job, as JSON: the schema {@code JobEvent} of the contract.
  *
- * @param sequence its place among the events of the job, from 1
+ * @param sequence the event's position among the events of the job, from 1
  * @param step the step of the protocol, 1 to 6; absent if the event belongs to none
  * @param members the further members that its kind has
  */

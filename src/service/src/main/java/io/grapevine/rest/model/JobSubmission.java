@@ -46,7 +46,7 @@ import tools.jackson.databind.ser.std.ToStringSerializer;
  * option that a submission leaves out is null. Calls that have the options in their query derive
  * their parameters from these components.
  *
- * @param submittedAt present if the client sends back a job that it has read
+ * @param submittedAt the submission time, present if the client sends back a job that it has read
  */
 public record JobSubmission(
     @NotNull(message = "is required: the name of a work type, such as echo")
@@ -116,7 +116,7 @@ public record JobSubmission(
   /**
    * Shows a job.
    *
-   * @param known its options; null if only its outcome is known
+   * @param known the job's options; null if only its outcome is known
    */
   static JobSubmission of(WorkType type, @Nullable RawJson payload, @Nullable JobOptions known) {
     JobOptions options = requireNonNullElse(known, JobOptions.DEFAULTS);

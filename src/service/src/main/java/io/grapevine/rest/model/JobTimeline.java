@@ -61,7 +61,8 @@ public final class JobTimeline {
   /**
    * The events of a job. If the job is over, the last one is {@code CONCLUDED}.
    *
-   * @param history begins with the submission; empty for an unknown job, which has no events
+   * @param history the job's history, which begins with the submission; empty for an unknown job,
+   *     which has no events
    */
   public static List<JobEventView> of(List<JobEvent> history, PeerNames names) {
     if (history.isEmpty()) {

@@ -79,8 +79,8 @@ public record JobView(
   /**
    * The facts about a job that cannot be derived from its history.
    *
-   * @param waitsFor a sentence; absent if the job does not wait
-   * @param refusals of the workers that do not take the job, or did not
+   * @param waitsFor a sentence that says what the job waits for, or null if it does not wait
+   * @param refusals the refusals of the workers that do not take the job, or did not
    * @param nextAttemptAt the end of a backoff
    */
   public record Circumstances(
@@ -349,7 +349,7 @@ public record JobView(
    *
    * @param job the part whose failure has failed this tree; absent in lists, and for any other
    *     failure
-   * @param stackTrace of that part
+   * @param stackTrace the stack trace of the failed part
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record FailureView(

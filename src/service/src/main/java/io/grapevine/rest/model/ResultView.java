@@ -13,12 +13,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result of a job. Its bytes are at {@code /api/v1/jobs/{id}/result}.
  *
- * @param mediaType absent in lists
- * @param digest absent in lists, which read only the receipt, whose digest is an HMAC
- * @param json absent in lists, if it is not JSON, if it is damaged, or if it is larger than {@link
- *     #MAX_JSON_SIZE}
- * @param files the first hundred; absent in lists, and if it has none
- * @param gone present if retention has deleted its body or one of these files
+ * @param mediaType the media type of the result; absent in lists
+ * @param digest the digest of the result; absent in lists, which read only the receipt, whose
+ *     digest is an HMAC
+ * @param json the result as JSON; absent in lists, if it is not JSON, if it is damaged, or if it is
+ *     larger than {@link #MAX_JSON_SIZE}
+ * @param files the first hundred files; absent in lists, and if it has none
+ * @param gone true if retention has deleted the result's body or one of these files, otherwise null
  */
 public record ResultView(
     @Nullable String mediaType,

@@ -37,7 +37,7 @@ public record ScheduleView(
   /**
    * The view of a schedule.
    *
-   * @param catalog hides the secrets of the payload
+   * @param catalog the catalog that hides the secrets of the payload
    */
   public static ScheduleView of(Schedule schedule, @Nullable String stopped, WorkCatalog catalog) {
     Schedule.Definition sound = schedule.definition();

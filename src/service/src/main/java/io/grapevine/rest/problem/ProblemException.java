@@ -78,7 +78,7 @@ public final class ProblemException extends RuntimeException {
   /**
    * Names the resource that causes the problem, in the header {@code Location}.
    *
-   * @param path below the context path
+   * @param path the path below the context path
    */
   public ProblemException at(String path) {
     location = path;

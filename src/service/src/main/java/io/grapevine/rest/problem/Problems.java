@@ -41,7 +41,7 @@ final class Problems {
   /**
    * Begins the type of a problem with the path at which the client sees this service.
    *
-   * @param path such as {@code /work}; empty if the service is at the root
+   * @param path the path of the service, such as {@code /work}; empty if the service is at the root
    */
   static ProblemDetail below(ProblemDetail problem, String path) {
     problem.setType(URI.create(path + problem.getType()));

@@ -6,9 +6,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * An error in a request. Exactly one of the first three members says where.
  *
- * @param pointer JSON Pointer (RFC 6901) into the body; empty for the body as a whole
- * @param parameter name of a query or path parameter
- * @param header name of a header field
+ * @param pointer the JSON Pointer (RFC 6901) into the body; empty for the body as a whole
+ * @param parameter the name of a query or path parameter
+ * @param header the name of a header field
  * @param detail what is expected
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)

@@ -23,7 +23,7 @@ public final class ValidationErrors {
   /**
    * The problem of a job.
    *
-   * @param prefix pointer to the value in which the errors are; empty for the whole job
+   * @param prefix the pointer to the value in which the errors are; empty for the whole job
    */
   public static ProblemException invalidJob(String prefix, List<PayloadError> errors) {
     return invalid(ProblemType.INVALID_JOB, prefix, errors);
@@ -48,7 +48,7 @@ public final class ValidationErrors {
   /**
    * The problem of a batch.
    *
-   * @param errors whose pointers begin with the index of an item
+   * @param errors the errors, whose pointers begin with the index of an item
    */
   public static ProblemException invalidItems(List<PayloadError> errors) {
     List<ValidationError> shown = shown("/items", errors);

@@ -32,7 +32,7 @@ final class OrderedExecutor implements Executor {
           Thread.ofPlatform().daemon().name("http-backlog").factory());
 
   /**
-   * @param threads gives each request a thread of its own
+   * @param threads an executor that gives each request a thread of its own
    */
   OrderedExecutor(Executor threads) {
     this.threads = threads;

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 /**
  * Checks the store, the disk and the work types of this peer.
  *
- * @param data existing directory in which the peer keeps its files
+ * @param data the existing directory in which the peer keeps its files
  * @param offDuty why the settings of the machine allow no work at the moment
  * @param obstacles work types that cannot be done at the moment, and why
  */

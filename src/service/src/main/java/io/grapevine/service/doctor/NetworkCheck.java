@@ -62,7 +62,7 @@ record NetworkCheck(
       Set.of(Reason.FOREIGN_NETWORK, Reason.IDENTITY_MISMATCH, Reason.UPGRADE_FAILED);
 
   /**
-   * @param ahead seconds by which the clock of the peer is surely ahead of this one
+   * @param ahead the number of seconds by which the clock of the peer is surely ahead of this one
    */
   private record PeerCheckup(PeerId peer, Checkup said, long ahead) {}
 

@@ -15,7 +15,7 @@ final class PeerDoctor implements Finding.Doctor {
   private long latestBegan = System.nanoTime();
 
   /**
-   * @param checks each looks at one part of the peer
+   * @param checks the checks, each of which examines one part of the peer
    */
   PeerDoctor(List<Finding.Check> checks) {
     this.checks = List.copyOf(checks);

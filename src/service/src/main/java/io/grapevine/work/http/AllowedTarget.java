@@ -8,7 +8,7 @@ import java.net.InetAddress;
  * A range of addresses that a worker may fetch from although they are not public, or one port of
  * them, such as {@code 127.0.0.0/8} or {@code 127.0.0.1/32:8080}.
  *
- * @param port 0 means any
+ * @param port the allowed port, or 0 for any
  */
 public record AllowedTarget(NetworkRange network, int port) {
   private static final int MAX_PORT = 65_535;

@@ -47,9 +47,10 @@ public final class BoundedHttpClient implements AutoCloseable {
   private volatile boolean isClosed;
 
   /**
-   * @param tls trust and protocols of https targets; host names are always checked
-   * @param connectTimeout of one TCP connection, and again of one TLS handshake
-   * @param maxConnections exchanges at once; more wait
+   * @param tls the TLS context with the trust and protocols of https targets; host names are always
+   *     checked
+   * @param connectTimeout the timeout of one TCP connection, and again of one TLS handshake
+   * @param maxConnections the maximum number of concurrent exchanges; further ones wait
    */
   public BoundedHttpClient(SSLContext tls, Duration connectTimeout, int maxConnections) {
     client =
@@ -99,9 +100,9 @@ public final class BoundedHttpClient implements AutoCloseable {
    * Sends the request to the first address that takes a connection, and reads the response. The
    * connection is closed without reading on when the reader returns.
    *
-   * @param addresses of the host of the URL; at least one
-   * @param request for the URL
-   * @param limit of the whole exchange, from connecting to the last byte that is read
+   * @param addresses the addresses of the host of the URL; at least one
+   * @param request the request for the URL
+   * @param limit the timeout of the whole exchange, from connecting to the last byte that is read
    * @throws ExchangeTimeoutException if it takes longer
    * @throws IOException if no address takes a connection, the exchange fails, or what the reader
    *     throws

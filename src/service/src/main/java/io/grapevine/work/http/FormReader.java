@@ -90,8 +90,8 @@ public final class FormReader {
    * Reads a body to its end.
    *
    * @param disposition the header {@code Content-Disposition}
-   * @param scope takes the blobs
-   * @param references finds a file that a part refers to, or throws
+   * @param scope the scope that stores the incoming blobs
+   * @param references a function that finds a file that a part refers to, or throws
    * @throws IllegalArgumentException if the form or a header is malformed
    */
   public static Content read(
@@ -222,8 +222,8 @@ public final class FormReader {
   }
 
   /**
-   * @param text its value, or the name of its file
-   * @param digest absent unless it is a file
+   * @param text the field's value, or the name of its file
+   * @param digest the digest of the file, or null if the field is not a file
    */
   private record Field(
       String name, String text, String mediaType, long size, @Nullable Digest digest) {}

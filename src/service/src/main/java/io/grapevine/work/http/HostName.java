@@ -49,7 +49,7 @@ public final class HostName {
   /**
    * The name in ASCII and lower case; empty if it is no host name.
    *
-   * @param host as in a URL, where it may have percent escapes; no IPv6 address
+   * @param host the host as in a URL, where it may have percent escapes; no IPv6 address
    */
   public static Optional<String> ascii(String host) {
     if (host.length() > MAX_TEXT_LENGTH) {

@@ -10,15 +10,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * A work type that an HTTP endpoint implements.
  *
- * @param type name of the work type
- * @param url to which payloads are posted
- * @param headers that each request carries, such as API keys
- * @param description for people
- * @param payloadSchema JSON Schema (draft 2020-12) of the payload, as text; {@code true} allows any
- *     JSON
+ * @param url the URL to which payloads are posted
+ * @param headers the headers that each request carries, such as API keys
+ * @param payloadSchema the JSON Schema (draft 2020-12) of the payload, as text; {@code true} allows
+ *     any JSON
  * @param enforcesSchema false if the endpoint checks its payloads itself
- * @param example valid payload; absent if there is none
- * @param concurrency jobs at once; 0 to let the worker find the best number
+ * @param example a valid payload; null if there is none
+ * @param concurrency the number of concurrent jobs; 0 to let the worker find the best number
  * @param sharesWorkspace whether it gets and returns paths in place of files. Only the Python
  *     processes that this peer has started do, since a path can name any file of this machine
  */

@@ -42,8 +42,8 @@ public final class HttpForwardHandler implements ReadinessReporter {
   private final CircuitBreaker breaker = new CircuitBreaker(System::nanoTime);
 
   /**
-   * @param client that may be shared between handlers
-   * @param slots shared by the handlers whose endpoints have the same URL
+   * @param client the HTTP client, which may be shared between handlers
+   * @param slots the slots shared by the handlers whose endpoints have the same URL
    */
   public HttpForwardHandler(HttpEndpoint endpoint, BoundedHttpClient client, EndpointSlots slots) {
     this.slots = slots;

@@ -22,7 +22,8 @@ import org.apache.hc.core5.net.URIAuthority;
  * query is a slash, dot segments are resolved, and characters that the RFC does not allow are
  * escaped.
  *
- * @param uri has no host if the host name has an underscore: use {@link #host}
+ * @param uri the URL as a URI, which has no host if the host name has an underscore: use {@link
+ *     #host}
  */
 public record HttpUrl(URI uri) {
   /** Longest URL that is dialled or reported. */

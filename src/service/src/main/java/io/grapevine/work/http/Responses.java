@@ -60,7 +60,6 @@ public final class Responses {
    * The delay that a {@code Retry-After} header asks for (RFC 9110 section 10.2.3), never negative;
    * empty if it is missing or unreadable.
    *
-   * @param value of the header
    * @param date the {@code Date} header, or empty; a delay until a date is measured from it, since
    *     clocks differ
    */

@@ -24,7 +24,7 @@ public final class TargetAddresses {
   private final String advice;
 
   /**
-   * @param advice ends the message about a refused address: a sentence that says how to allow it
+   * @param advice a sentence that says how to allow a refused address, which ends the error message
    */
   public TargetAddresses(TargetPolicy policy, NameResolver resolver, String advice) {
     this.policy = policy;
@@ -36,7 +36,7 @@ public final class TargetAddresses {
    * The addresses that may be dialled; at least one.
    *
    * @param target the name of the target in error messages
-   * @param deadline by {@link System#nanoTime}
+   * @param deadline the deadline by {@link System#nanoTime}
    * @throws WorkFailedException if there is none; another worker may have one
    */
   public List<InetAddress> of(String host, int port, Object target, long deadline)
@@ -62,7 +62,7 @@ public final class TargetAddresses {
    * Why none of the host's addresses may be dialled. Empty if one may, and also if the name cannot
    * be resolved now.
    *
-   * @param deadline by {@link System#nanoTime}
+   * @param deadline the deadline by {@link System#nanoTime}
    */
   public Optional<String> refusal(String host, int port, long deadline)
       throws InterruptedException {

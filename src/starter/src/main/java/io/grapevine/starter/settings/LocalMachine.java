@@ -43,8 +43,8 @@ public final class LocalMachine {
   /**
    * The measured attributes, and the configured ones, which replace them.
    *
-   * @param name of the peer, which a configured attribute cannot replace
-   * @param processors for jobs
+   * @param name the name of the peer, which a configured attribute cannot replace
+   * @param processors the number of processors available for jobs
    * @throws IllegalArgumentException with a sentence if a configured attribute is malformed
    */
   static Attributes attributes(Map<String, String> configured, String name, int processors) {

@@ -4,27 +4,33 @@ package io.grapevine.libp2p.gossip.config;
  * Limits of lazy gossip and of what the router remembers. Where something is remembered up to a
  * number, the oldest entry is dropped first.
  *
- * @param minGossipPeers D_lazy, peers outside the mesh that get IHAVE in each heartbeat
- * @param gossipFactor share of the peers outside the mesh that get IHAVE, if that is more
- * @param historyWindows heartbeats for which a message can be requested
- * @param historyAdvertised heartbeats for which a message is advertised
- * @param maxHistoryBytes bytes of the messages kept for requests
- * @param maxSeen message ids remembered
- * @param maxIhaveMessages IHAVE entries accepted from a peer per heartbeat
- * @param maxIhaveIds ids requested from a peer per heartbeat, and ids in one IHAVE
- * @param maxIwantServed times that one message is sent to one peer on request
- * @param maxIwantBytes bytes sent to a peer on request per heartbeat
- * @param maxPromises unanswered IWANTs that are watched
- * @param minIdontwantBytes encoded size from which a message is announced by IDONTWANT
- * @param maxIdontwantIds ids accepted from a peer's IDONTWANT per heartbeat
- * @param idontwantBeats heartbeats for which these ids are remembered
- * @param opportunisticGraftBeats heartbeats between two searches for better mesh members
- * @param maxTopicsPerPeer subscriptions remembered per peer
- * @param maxBackoffs back-offs remembered
- * @param maxValidations messages under validation; a further one is dropped and not marked seen
- * @param maxValidationBytes bytes of these messages
- * @param maxAuthors authors whose sequence numbers are remembered
- * @param maxSlowBeats heartbeats with dropped messages after which a slow peer is disconnected
+ * @param minGossipPeers D_lazy, the minimum number of peers outside the mesh that get IHAVE in each
+ *     heartbeat
+ * @param gossipFactor the share of the peers outside the mesh that get IHAVE, if that is more than
+ *     {@code minGossipPeers}
+ * @param historyWindows the number of heartbeats for which a message can be requested
+ * @param historyAdvertised the number of heartbeats for which a message is advertised
+ * @param maxHistoryBytes the maximum number of bytes of the messages kept for requests
+ * @param maxSeen the maximum number of message ids remembered
+ * @param maxIhaveMessages the maximum number of IHAVE entries accepted from a peer per heartbeat
+ * @param maxIhaveIds the maximum number of ids requested from a peer per heartbeat, and ids in one
+ *     IHAVE
+ * @param maxIwantServed the maximum number of times that one message is sent to one peer on request
+ * @param maxIwantBytes the maximum number of bytes sent to a peer on request per heartbeat
+ * @param maxPromises the maximum number of unanswered IWANTs that are watched
+ * @param minIdontwantBytes the encoded size from which a message is announced by IDONTWANT
+ * @param maxIdontwantIds the maximum number of ids accepted from a peer's IDONTWANT per heartbeat
+ * @param idontwantBeats the number of heartbeats for which these ids are remembered
+ * @param opportunisticGraftBeats the number of heartbeats between two searches for better mesh
+ *     members
+ * @param maxTopicsPerPeer the maximum number of subscriptions remembered per peer
+ * @param maxBackoffs the maximum number of back-offs remembered
+ * @param maxValidations the maximum number of messages under validation; a further one is dropped
+ *     and not marked seen
+ * @param maxValidationBytes the maximum total size of the messages under validation, in bytes
+ * @param maxAuthors the maximum number of authors whose sequence numbers are remembered
+ * @param maxSlowBeats the number of heartbeats with dropped messages after which a slow peer is
+ *     disconnected
  */
 public record GossipLimits(
     int minGossipPeers,

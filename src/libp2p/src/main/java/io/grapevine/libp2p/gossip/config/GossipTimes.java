@@ -5,16 +5,17 @@ import java.time.Duration;
 /**
  * Intervals and lifetimes.
  *
- * @param heartbeat between two heartbeats
- * @param heartbeatFirst from the start to the first heartbeat
+ * @param heartbeat the time between two heartbeats
+ * @param heartbeatFirst the time from the start to the first heartbeat
  * @param seenFor how long a message id is remembered, so that a copy is not taken for new
- * @param pruneBackoff no GRAFT between two peers for this time after a PRUNE
- * @param unsubscribeBackoff the same after a peer has left the topic
- * @param maxBackoff longest back-off that a peer may announce; a longer one is shortened
- * @param graftFloodWindow a GRAFT within this time after the PRUNE counts twice as misbehaviour
- * @param promiseFor an IWANT that is not answered within this time is a broken promise
- * @param ownReplay an own message of this age or less is sent to new subscribers. Covers the moment
- *     between connecting and knowing each other's topics; zero switches it off
+ * @param pruneBackoff how long two peers exchange no GRAFT after a PRUNE
+ * @param unsubscribeBackoff how long two peers exchange no GRAFT after one of them has left the
+ *     topic
+ * @param maxBackoff the longest back-off that a peer may announce; a longer one is shortened
+ * @param graftFloodWindow the time after a PRUNE within which a GRAFT counts twice as misbehaviour
+ * @param promiseFor the time after which an unanswered IWANT counts as a broken promise
+ * @param ownReplay the age up to which this peer's own messages are sent to new subscribers. This
+ *     covers the moment between connecting and knowing each other's topics; zero switches it off
  */
 public record GossipTimes(
     Duration heartbeat,

@@ -3,13 +3,14 @@ package io.grapevine.libp2p.gossip.config;
 /**
  * Limits of one RPC, checked while it is decoded. An RPC that exceeds one ends its stream.
  *
- * @param maxRpcBytes bytes of an RPC, in and out. A message that does not fit cannot be published
- * @param maxMessages messages
- * @param maxSubscriptions subscription entries
- * @param maxControlEntries entries of each kind of control
- * @param maxIds message ids of all kinds together
- * @param maxTopicBytes bytes of a topic
- * @param maxIdBytes bytes of a message id
+ * @param maxRpcBytes the maximum number of bytes of an RPC, in and out. A message that does not fit
+ *     cannot be published
+ * @param maxMessages the maximum number of messages
+ * @param maxSubscriptions the maximum number of subscription entries
+ * @param maxControlEntries the maximum number of entries of each kind of control
+ * @param maxIds the maximum number of message ids of all kinds together
+ * @param maxTopicBytes the maximum number of bytes of a topic
+ * @param maxIdBytes the maximum number of bytes of a message id
  */
 public record RpcLimits(
     int maxRpcBytes,

@@ -12,19 +12,21 @@ import java.time.Duration;
  * <p>The other parts of the specification's score are left out. P3 punishes honest peers on topics
  * with few messages. P6 punishes peers that share a host or a network address.
  *
- * @param topicScoreCap upper bound of the topics' sum
- * @param firstDeliveriesWeight w2
- * @param firstDeliveriesDecay factor per interval
- * @param firstDeliveriesCap upper bound of P2
- * @param invalidWeight w4, not positive; the count is squared
- * @param invalidDecay factor per interval
- * @param behaviourWeight w7, not positive
- * @param behaviourThreshold misbehaviours that cost nothing
- * @param behaviourDecay factor per interval
+ * @param topicScoreCap the upper bound of the topics' sum
+ * @param firstDeliveriesWeight w2, the weight of first deliveries
+ * @param firstDeliveriesDecay the factor by which the count of first deliveries decays in each
+ *     interval
+ * @param firstDeliveriesCap the upper bound of P2
+ * @param invalidWeight w4, the weight of the squared count of invalid messages; not positive
+ * @param invalidDecay the factor by which the count of invalid messages decays in each interval
+ * @param behaviourWeight w7, the weight of the behaviour penalty; not positive
+ * @param behaviourThreshold the number of misbehaviours that cost nothing
+ * @param behaviourDecay the factor by which the count of misbehaviours decays in each interval
  * @param decayInterval how often counters decay; in effect a multiple of the heartbeat
- * @param decayToZero a counter below it becomes 0
+ * @param decayToZero the value below which a decaying counter becomes 0
  * @param retainFor how long a bad score outlives the connection
- * @param maxRetain scores kept of disconnected peers; the oldest is dropped first
+ * @param maxRetain the maximum number of scores kept of disconnected peers; the oldest is dropped
+ *     first
  * @param thresholds what a low score leads to
  */
 public record ScoreConfig(

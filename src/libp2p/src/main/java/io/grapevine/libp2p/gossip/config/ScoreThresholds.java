@@ -3,10 +3,11 @@ package io.grapevine.libp2p.gossip.config;
 /**
  * What a peer with a low score no longer gets.
  *
- * @param gossip below it no IHAVE or IWANT is exchanged; not positive
- * @param publish below it the peer gets no own messages; not above {@code gossip}
- * @param graylist below it everything but subscriptions is ignored; not above {@code publish}
- * @param opportunisticGraft when the median of a mesh is below it, better peers are grafted; not
+ * @param gossip the score below which no IHAVE or IWANT is exchanged; not positive
+ * @param publish the score below which the peer gets no own messages; not above {@code gossip}
+ * @param graylist the score below which everything but subscriptions is ignored; not above {@code
+ *     publish}
+ * @param opportunisticGraft the median score of a mesh below which better peers are grafted; not
  *     negative
  */
 public record ScoreThresholds(

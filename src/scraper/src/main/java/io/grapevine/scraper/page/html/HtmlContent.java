@@ -17,18 +17,19 @@ import tools.jackson.databind.JsonNode;
 /**
  * The content of an HTML document. Everything collected has a limit. A missing text is empty.
  *
- * @param title of the document, else the one for social networks, else the first heading
- * @param language BCP 47 tag that the document names
- * @param authors by the structured data, else by the metadata
- * @param published when, as the page writes it; most write a date of ISO 8601
+ * @param title the title of the document, else the one for social networks, else the first heading
+ * @param language the BCP 47 tag that the document names
+ * @param authors the authors according to the structured data, or else the metadata
+ * @param published the publication date, as the page writes it; most write a date of ISO 8601
  * @param metadata the values of the meta elements by name, in lower case
- * @param headings in the order of the page
+ * @param headings the headings in the order of the page
  * @param text the main text, one line per block, with tabs between the cells of a table. The
  *     headline of an article and the captions of its images are not in it
  * @param markdown the main text with headline, captions, links and images, as CommonMark with the
  *     tables of GitHub
  * @param links absolute http and https URLs, each once
- * @param images likewise, the largest version of each
+ * @param images the absolute http and https URLs of the images, each once and in its largest
+ *     version
  * @param relations pages that this one names as related, such as its translations
  * @param structuredData blocks of JSON-LD, and items of microdata in the same form
  * @param needsScripts whether there is hardly any text because scripts would write it
@@ -67,14 +68,14 @@ public record HtmlContent(
   /**
    * A heading.
    *
-   * @param level 1 to 6
+   * @param level the heading level, 1 to 6
    */
   public record Heading(int level, String text) {}
 
   /**
    * Most that is collected.
    *
-   * @param textLength characters of main text, and of Markdown
+   * @param textLength the maximum number of characters of main text, and of Markdown
    */
   public record Limits(int textLength, int links, int images) {}
 

@@ -12,8 +12,8 @@ import org.jsoup.nodes.Element;
  * A page that another one names as related (HTML standard, section 4.6.7). A missing text is empty.
  *
  * @param relation canonical, alternate, next, prev, amphtml, author or license
- * @param language BCP 47 tag of a translation
- * @param type media type, such as that of a feed
+ * @param language the BCP 47 language tag of a translation
+ * @param type the media type, such as that of a feed
  */
 public record Relation(String relation, String url, String language, String type, String title) {
   private static final int MAX_RELATIONS = 200;

@@ -1,6 +1,6 @@
 package io.grapevine.storage.jobs;
 
-import io.grapevine.coordination.JobLogs;
+import io.grapevine.coordination.AttemptLogs;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.JobId;
 import io.grapevine.job.LogPiece;
@@ -16,7 +16,7 @@ import org.springframework.jdbc.core.RowMapper;
  * Stores each piece of a log as a row, so that a job writes only its new lines and never its own
  * row.
  */
-record SqlJobLogs(Database database, JobTables tables) implements JobLogs {
+record SqlAttemptLogs(Database database, JobTables tables) implements AttemptLogs {
   @Override
   public void append(AttemptId attempt, LogPiece piece) {
     if (database.latestRoom().forNewJobs() < piece.text().size()) {

@@ -5,7 +5,7 @@ import io.grapevine.job.LogPiece;
 import java.util.Optional;
 
 /** Port: the stored logs of attempts. A log is deleted with its job. */
-public interface JobLogs {
+public interface AttemptLogs {
   /**
    * Stores a piece in place of any that it overlaps, without waiting. It is lost if the store is
    * down.

@@ -33,8 +33,9 @@ import org.slf4j.spi.LoggingEventBuilder;
  * they are logged at DEBUG, and {@link #summarise} counts the successes. The facts are key-value
  * pairs too, for structured logs.
  */
-public final class JobLog implements CoordinationListener {
-  private static final Logger LOG = LoggerFactory.getLogger(JobLog.class);
+public final class JobEventLogger implements CoordinationListener {
+  /** Operators set the level of this name, so it does not follow that of the class. */
+  private static final Logger LOG = LoggerFactory.getLogger("io.grapevine.observability.JobLog");
 
   /**
    * Control characters, C1 included, invisible ones such as bidirectional marks, line separators.
@@ -53,7 +54,7 @@ public final class JobLog implements CoordinationListener {
    * @param isEmbedded whether this is an application's log, in which a dead job is an error and a
    *     success is no news
    */
-  public JobLog(PeerNames names, boolean isEmbedded) {
+  public JobEventLogger(PeerNames names, boolean isEmbedded) {
     this.isEmbedded = isEmbedded;
     this.routine = isEmbedded ? Level.DEBUG : Level.INFO;
     this.names = names;

@@ -68,7 +68,7 @@ import org.springframework.jdbc.core.RowMapper;
  * one was only frozen, and tries that same portion when it wakes up, one of the two commits finds
  * another version and stores nothing.
  */
-final class Parent {
+final class ParentStep {
   /** The most children in one transaction. */
   static final int PORTION = 500;
 
@@ -144,7 +144,7 @@ final class Parent {
 
   private final List<JobEvent.Submitted> children = new ArrayList<>();
 
-  private Parent(Context context, Row row, UnfinishedJob job) {
+  private ParentStep(Context context, Row row, UnfinishedJob job) {
     this.context = context;
     this.tables = context.tables();
     this.row = row;
@@ -160,7 +160,9 @@ final class Parent {
    */
   static void takeStep(Context context, JobId id, boolean isStalled) throws IOException {
     for (Row row :
-        context.trees().query(context.trees().sql("load_parent").with("job", id), Parent::row)) {
+        context
+            .trees()
+            .query(context.trees().sql("load_parent").with("job", id), ParentStep::row)) {
       if (!row.requester().equals(context.self().toString())) {
         takeOver(context, id, row);
       } else if (row.isDeleted()) {
@@ -173,7 +175,7 @@ final class Parent {
             context.call(
                 batch ->
                     batch.query(tables.sql("load_jobs").with("ids", List.of(id)), tables::claimed));
-        new Parent(context, row, JobTables.load(stored.getFirst())).takeStep(isStalled);
+        new ParentStep(context, row, JobTables.load(stored.getFirst())).takeStep(isStalled);
       }
     }
   }

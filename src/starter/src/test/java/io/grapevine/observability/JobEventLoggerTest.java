@@ -37,11 +37,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.LoggerFactory;
 
 @Isolated
-class JobLogTest {
-  private final Logger logger = (Logger) LoggerFactory.getLogger(JobLog.class);
+class JobEventLoggerTest {
+  private final Logger logger =
+      (Logger) LoggerFactory.getLogger("io.grapevine.observability.JobLog");
   private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
   private final FakeCoordinationService service = new FakeCoordinationService();
-  private final JobLog log = new JobLog(service.names(), false);
+  private final JobEventLogger log = new JobEventLogger(service.names(), false);
 
   @BeforeEach
   void listen() {
