@@ -4,7 +4,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The jobs of this application that meet all given conditions. For one thread.
+ * The jobs of this application that meet all given conditions. A batch counts as one job. For one
+ * thread.
  *
  * {@snippet :
  * jobs.select().type("invoice").status(JobStatus.FAILED).retry();

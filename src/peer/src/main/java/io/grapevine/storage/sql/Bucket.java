@@ -336,8 +336,7 @@ final class Bucket implements AutoCloseable {
   /** The lock makes calls that fail together count as one. */
   private synchronized IOException noteFailedCall(Health left, Exception failure) {
     if (works() && !Thread.currentThread().isInterrupted()) {
-      unexplained.compute(
-          left, (_, last) -> new FailedCall(System.nanoTime(), last != null && last.isRecent()));
+      unexplained.compute(left, (_, last) -> new FailedCall(System.nanoTime(), last != null));
     }
     return noteOutage(left, failure);
   }

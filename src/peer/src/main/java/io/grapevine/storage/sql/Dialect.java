@@ -126,7 +126,7 @@ public enum Dialect {
             "forShare",
             "",
             "nowMillis",
-            nowMillis(),
+            "CAST(unixepoch('subsec') * 1000 AS INTEGER)",
             "greatest",
             "max")
         : Map.of(
@@ -149,7 +149,7 @@ public enum Dialect {
             "forShare",
             "FOR SHARE",
             "nowMillis",
-            nowMillis(),
+            "CAST(extract(epoch FROM clock_timestamp()) * 1000 AS BIGINT)",
             "greatest",
             "greatest");
   }
@@ -220,12 +220,5 @@ public enum Dialect {
     String prefix = this == SQLITE ? "\"" : "\"\\\\x";
     keys.forEach(key -> list.add(prefix + HexFormat.of().formatHex(key) + "\""));
     return list.toString();
-  }
-
-  /** The database's clock in milliseconds since 1970, as an expression. */
-  private String nowMillis() {
-    return this == SQLITE
-        ? "CAST(unixepoch('subsec') * 1000 AS INTEGER)"
-        : "CAST(extract(epoch FROM clock_timestamp()) * 1000 AS BIGINT)";
   }
 }

@@ -86,7 +86,6 @@ public final class Access {
    * else its IP address. The client cannot choose this name.
    */
   public static String shareOf(HttpServletRequest request) {
-
     return request.getAttribute(CLIENT) instanceof String name && !name.equals(EVERYONE)
         ? "client " + name
         : "address " + request.getRemoteAddr();

@@ -2,7 +2,6 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.job.Content;
 import io.grapevine.job.ListTypes;
-import io.grapevine.job.WorkType;
 import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Requires;
 import io.grapevine.rest.model.JobView;
@@ -40,7 +39,7 @@ final class BatchController {
       @RequestBody BatchItems batch,
       SubmissionParameters parameters,
       @RequestHeader("Prefer") @Nullable String prefer) {
-    return submit(batch.type(), batch.content(), parameters, prefer);
+    return submissions.submit(reader.fromQuery(parameters, batch.type(), batch.content()), prefer);
   }
 
   /** Submits a batch whose body is nothing but payloads, one on each line. */
@@ -51,7 +50,7 @@ final class BatchController {
       SubmissionParameters parameters,
       @RequestHeader("Prefer") @Nullable String prefer) {
     Content items = BatchItems.ofLines(lines == null ? new byte[0] : lines.getByteArray());
-    return submit(null, items, parameters, prefer);
+    return submissions.submit(reader.fromQuery(parameters, null, items), prefer);
   }
 
   /** Submits a batch of any size, whose items may be files. */
@@ -71,19 +70,6 @@ final class BatchController {
           "The form of a batch begins with the part $, of the type %s."
               .formatted(ListTypes.CHILDREN));
     }
-    return submit(null, list, parameters, prefer);
-  }
-
-  /**
-   * Submits a batch with the options in the query of the request.
-   *
-   * @param type the work type, or null if the query has to name it
-   */
-  private ResponseEntity<SubmissionView<JobView>> submit(
-      @Nullable WorkType type,
-      Content items,
-      SubmissionParameters parameters,
-      @Nullable String prefer) {
-    return submissions.submit(reader.fromQuery(parameters, type, items), prefer);
+    return submissions.submit(reader.fromQuery(parameters, null, list), prefer);
   }
 }

@@ -207,7 +207,7 @@ final class EventStreams implements SmartLifecycle {
   @Override
   public void stop() {
     isRunning = false;
-    open.forEach(Stream::close);
+    close();
   }
 
   @Override

@@ -147,7 +147,7 @@ final class JobController {
             parent == null ? new JobQuery.Scope.Jobs() : new JobQuery.Scope.ChildrenOf(parent));
     Predicate<Job> isFound =
         search == null ? _ -> true : new JobSearch(service, store.files(), names, search);
-    return pages.read(query, isFound, views::summary);
+    return pages.read(query, isFound);
   }
 
   /**

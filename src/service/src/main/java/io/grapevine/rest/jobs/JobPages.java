@@ -4,10 +4,10 @@ import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobReader;
 import io.grapevine.job.Job;
+import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.PageView;
 import java.util.Objects;
 import java.util.concurrent.Semaphore;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import org.springframework.stereotype.Component;
 
@@ -18,23 +18,25 @@ import org.springframework.stereotype.Component;
 @Component
 final class JobPages {
   private final JobReader store;
+  private final JobViews views;
   private final Semaphore readers =
       new Semaphore(Math.max(1, Runtime.getRuntime().availableProcessors() / 2), true);
 
-  JobPages(JobReader store) {
+  JobPages(JobReader store, JobViews views) {
     this.store = store;
+    this.views = views;
   }
 
   /**
    * @param isShown a filter that narrows the page further, which may then have fewer items than its
    *     limit
    */
-  <T> PageView<T> read(JobQuery query, Predicate<Job> isShown, Function<Job, T> view) {
+  PageView<JobView> read(JobQuery query, Predicate<Job> isShown) {
     readers.acquireUninterruptibly();
     try {
       JobPage page = store.list(query);
       return new PageView<>(
-          page.jobs().stream().filter(isShown).map(view).toList(),
+          page.jobs().stream().filter(isShown).map(views::summary).toList(),
           Objects.toString(page.next(), null));
     } finally {
       readers.release();

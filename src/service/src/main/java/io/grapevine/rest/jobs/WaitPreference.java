@@ -39,7 +39,7 @@ final class WaitPreference {
                     .matches());
   }
 
-  /** Formats a wait for the headers {@code Prefer} and {@code Preference-Applied}. */
+  /** Formats a wait for the header {@code Preference-Applied}. */
   static String format(Duration wait) {
     return "wait=" + wait.toSeconds();
   }

@@ -110,7 +110,6 @@ public enum ProblemType {
       "Queue is full",
       "The store has as many unfinished jobs as its limits allow. Retry after the time in"
           + " Retry-After."),
-
   DATA_DAMAGED(
       500,
       "Stored data is damaged",
