@@ -274,7 +274,7 @@ export class Job<Result = unknown> {
     const { result } = await this.#awaitSuccess(options);
     const first = result?.files?.[0];
     if (result?.json != null && !first && !result.gone && !mayBeRounded(result.json)) return result.json as Result;
-    const response = await this.#client.request(`${this.#path}/result`, { signal: options.signal });
+    const response = await this.#download('result', options.signal);
     const value = await decode(response, file => this.#file(file, options.signal));
     return (first && value instanceof Blob ? asFile(value, first.name, first.mediaType) : value) as Result;
   }
@@ -285,13 +285,43 @@ export class Job<Result = unknown> {
    */
   async download({ file, ...options }: WaitOptions & { file?: FileEntry } = {}): Promise<Response> {
     await this.#awaitSuccess(options);
-    return file ? this.#file(file, options.signal) : this.#client.request(`${this.#path}/result`, { signal: options.signal });
+    return file ? this.#file(file, options.signal) : this.#download('result', options.signal);
   }
 
   async #file({ name, digest, gone }: FileEntry, signal?: AbortSignal): Promise<Response> {
     if (gone) throw new GrapevineError(`Retention has deleted the file ${name} of job ${this.id}. Submit the job again.`, 410);
     if (!/^[0-9a-f]{64}$/.test(digest)) throw new GrapevineError(`The file ${name} of job ${this.id} has a malformed digest.`);
-    return this.#client.request(`${this.#path}/files/${digest}?name=${encodeURIComponent(name)}`, { signal });
+    return this.#download(`files/${digest}?name=${encodeURIComponent(name)}`, signal);
+  }
+
+  /** Returns a response whose body continues with a range request if the connection breaks. */
+  async #download(part: string, signal?: AbortSignal): Promise<Response> {
+    const [client, path] = [this.#client, `${this.#path}/${part}`];
+    const first = await client.request(path, { signal });
+    let reader = first.body!.getReader();
+    let [delivered, read] = [0, 0];
+    const pull = async (body: ReadableStreamDefaultController<Uint8Array>) => {
+      for (let deadline: number | undefined; ; ) {
+        const next = await reader.read().catch(cause => {
+          signal?.throwIfAborted();
+          deadline ??= Date.now() + RETRY_MILLIS;
+          if (Date.now() > deadline) throw new GrapevineError(`The download of ${path} keeps breaking off.`, undefined, { cause });
+        });
+        if (!next) {
+          await sleep(200, signal);
+          const rest = await client.request(path, { signal, headers: { Range: `bytes=${delivered}-` } });
+          reader = rest.body!.getReader();
+          read = rest.status === 206 ? delivered : 0; // A proxy may ignore the range.
+        } else if (next.done) {
+          return body.close();
+        } else if ((read += next.value.length) > delivered) {
+          body.enqueue(next.value.subarray(delivered - read));
+          delivered = read;
+          return;
+        }
+      }
+    };
+    return new Response(new ReadableStream({ pull, cancel: reason => reader.cancel(reason) }), first);
   }
 
   /** Returns the last 64 KiB of each attempt's log. */

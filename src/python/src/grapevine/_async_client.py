@@ -10,13 +10,24 @@ import json
 import math
 import os
 import re
+import shutil
 import time
 import uuid
+import warnings
 from collections import Counter, deque
-from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Iterable, Mapping, Sized
+from collections.abc import (
+    AsyncGenerator,
+    AsyncIterator,
+    Awaitable,
+    Callable,
+    Iterable,
+    Iterator,
+    Mapping,
+    Sized,
+)
 from dataclasses import replace
 from pathlib import Path
-from typing import Any, Generic, TypeVar, cast
+from typing import Any, BinaryIO, Generic, TypeVar, cast
 from urllib.parse import quote
 
 import httpx
@@ -385,10 +396,10 @@ class AsyncJob(Generic[R]):
             if _is_composite(about) or self._decoder.takes_raw(body):
                 return cast(R, await self._result_with_files(about, folder, deadline))
             if (value := about.get("json")) is None or body.name or about.get("gone"):
-                response = await self._client._send("GET", f"{self._path}/result", deadline=deadline)
+                content = await self._read("result", deadline)
                 if body.essence not in (JSON, FIELDS):
-                    return cast(R, response.content)
-                value = response.json()
+                    return cast(R, content)
+                value = json.loads(content)
             return cast(
                 R, self._decoder.decode(value, "result", is_json=True) if self._decoder.schema else value
             )
@@ -475,20 +486,45 @@ class AsyncJob(Generic[R]):
     ) -> AsyncGenerator[bytes, None]:
         deadline = _deadline(timeout)
         await self._await_success(deadline, on_progress)
+        return self._pieces("result", deadline)
 
-        async def pieces() -> AsyncGenerator[bytes, None]:
-            async with self._stream("result", deadline=deadline) as response:
-                async for chunk in self._io.chunks(response):
-                    yield chunk
+    async def _pieces(
+        self, part: str, deadline: float, headers: httpx.Headers | None = None
+    ) -> AsyncGenerator[bytes, None]:
+        """Yields a result, a payload or a file, and continues with a range request if the connection breaks.
 
-        return pieces()
+        The headers of the response are added to the given ones.
+        """
+        patience = RETRY_SECONDS if self._client._timeout is None else self._client._timeout
+        position, give_up = 0, math.inf
+        while True:
+            rest = {"Range": f"bytes={position}-"} if position else {}
+            async with self._stream(part, deadline=deadline, headers=rest) as response:
+                if headers is not None:
+                    headers.update(response.headers)
+                at = position if response.status_code == 206 else 0  # A proxy may ignore the range.
+                try:
+                    async for chunk in self._io.chunks(response):
+                        if (at := at + len(chunk)) > position:
+                            yield chunk[position - at :]
+                            position, give_up = at, math.inf
+                    return
+                except httpx.TransportError:
+                    give_up = min(give_up, deadline, time.monotonic() + patience)
+                    if time.monotonic() >= give_up:
+                        raise
+            await self._io.sleep(0.2)
+
+    async def _read(self, part: str, deadline: float) -> bytes:
+        return b"".join([piece async for piece in self._pieces(part, deadline)])
 
     async def _download(self, part: str, file: Path, deadline: float) -> httpx.Headers:
-        async with self._stream(part, deadline=deadline) as response:
-            with file.open("wb") as output:
-                async for chunk in self._io.chunks(response):
-                    await self._io.compute(output.write, chunk)
-        return response.headers
+        headers = httpx.Headers()
+        async with contextlib.aclosing(self._pieces(part, deadline, headers)) as pieces:
+            with _written_whole(file) as output:
+                async for piece in pieces:
+                    await self._io.compute(output.write, piece)
+        return headers
 
     async def log(self) -> str:
         await self._state()
@@ -538,6 +574,8 @@ class AsyncJob(Generic[R]):
             wait = int(max(0, min(1 if on_progress else WAIT_SECONDS, deadline - time.monotonic())))
             headers = {"Prefer": f"wait={wait}"}
             state = await self._state(deadline=deadline, wait=wait, headers=headers)
+            if state["finishedAt"]:
+                _warn_of_mixed_versions(state)
             if state["status"] == "SUCCEEDED":
                 return state
             if state["finishedAt"]:
@@ -568,6 +606,7 @@ class _Pending:
             if is_kept or "no room" in (state["waitsFor"] or ""):
                 await self._collect_later_results()
             await first._io.sleep(0.05)
+        _warn_of_mixed_versions(state)
         if state["status"] != "SUCCEEDED":
             raise JobFailed(state)
         return await first._result(state)
@@ -576,8 +615,40 @@ class _Pending:
         """Later results may have taken the room that the first one waits for."""
         for job in list(self.jobs)[1:]:
             if job.id not in self._early and (state := await job._state())["status"] == "SUCCEEDED":
+                _warn_of_mixed_versions(state)
                 self._early[job.id] = await job._result(state)
                 await job._release_files()
+
+
+@contextlib.contextmanager
+def _written_whole(file: Path) -> Iterator[BinaryIO]:
+    """Opens a file that gets its name only when it is complete. A device or a pipe is written directly."""
+    if file.exists() and not file.is_file():
+        with file.open("wb") as output:
+            yield output
+        return
+    file = file.resolve()
+    partial = file.with_name(f".{uuid.uuid4()}.part")
+    try:
+        with partial.open("xb") as output:
+            if file.exists():
+                shutil.copymode(file, partial)
+            yield output
+        partial.replace(file)
+    finally:
+        partial.unlink(missing_ok=True)
+
+
+def _warn_of_mixed_versions(state: Any) -> None:
+    for type, counts in (state.get("children") or {}).get("codeVersions", {}).items():
+        if len(counts) > 1:
+            versions = ", ".join(f"{count} with {version}" for version, count in counts.items())
+            warnings.warn(
+                f"The children of the type {type} of job {state['id']} ran with different code versions:"
+                f" {versions}.",
+                RuntimeWarning,
+                stacklevel=2,
+            )
 
 
 def _result_of(type: str | Declared) -> Decoder:
