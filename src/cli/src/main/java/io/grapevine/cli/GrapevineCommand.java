@@ -72,6 +72,7 @@ public final class GrapevineCommand {
             .addSubcommand(new ServeCommand(terminal, service))
             .addSubcommand(new WorkCommand(terminal, service))
             .addSubcommand(new SubmitCommand(terminal, peer))
+            .addSubcommand(new MapCommand(terminal, peer))
             .addSubcommand(new JobsCommand(terminal, peer))
             .addSubcommand(new InspectCommand.Show(terminal, peer))
             .addSubcommand(new InspectCommand.Logs(terminal, peer))

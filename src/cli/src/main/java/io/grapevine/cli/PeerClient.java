@@ -59,7 +59,7 @@ final class PeerClient {
     return target().url();
   }
 
-  private Target target() throws IOException {
+  private synchronized Target target() throws IOException {
     Optional<String> url = terminal.variable(URL);
     if (url.isPresent()) {
       if (!url.get().matches("https?://[\\w.:\\[\\]-]+(/[\\w./-]*)?")) {
@@ -74,11 +74,12 @@ final class PeerClient {
   }
 
   private static IOException notRunning(Path data) {
-    return new IOException(
+    return new CallException(
         Joining.lastFailure(data)
             .orElse(
                 "The peer of %s is not running. Start it with grapevine serve, or set %s."
-                    .formatted(data, URL)));
+                    .formatted(data, URL)),
+        null);
   }
 
   /**
@@ -142,15 +143,25 @@ final class PeerClient {
 
   /** Opens a response of any length and duration. */
   InputStream open(String path) throws IOException {
+    return open(path, 0);
+  }
+
+  /** Like {@link #open(String)}, but leaves out so many bytes. */
+  InputStream open(String path, long from) throws IOException {
     Target target = target();
+    HttpRequest.Builder request = request(target, path);
+    if (from > 0) {
+      request.header("Range", "bytes=" + from + "-");
+    }
     HttpResponse<InputStream> response =
-        send(target, request(target, path).build(), BodyHandlers.ofInputStream());
+        send(target, request.build(), BodyHandlers.ofInputStream());
     if (response.statusCode() >= 300) {
       try (InputStream problem = response.body()) {
-        throw new IOException(
-            refusal(target, response.statusCode(), parse(problem.readNBytes(MAX_RESPONSE_BYTES))));
+        throw refusal(target, response.statusCode(), parse(problem.readNBytes(MAX_RESPONSE_BYTES)));
       }
     }
+    // A proxy may ignore the range.
+    response.body().skipNBytes(response.statusCode() == 206 ? 0 : from);
     return response.body();
   }
 
@@ -164,7 +175,7 @@ final class PeerClient {
             BodyHandlers.limiting(BodyHandlers.ofByteArray(), MAX_RESPONSE_BYTES));
     JsonNode body = parse(response.body());
     if (response.statusCode() >= 300) {
-      throw new IOException(refusal(target, response.statusCode(), body));
+      throw refusal(target, response.statusCode(), body);
     }
     if (body.isMissingNode() && response.body().length > 0) {
       throw new IOException(
@@ -202,7 +213,7 @@ final class PeerClient {
           throw ofUpload;
         }
       }
-      throw new IOException(
+      throw new CallException(
           "The peer at %s does not answer (%s). Check its address and its log."
               .formatted(target.url(), Objects.requireNonNullElse(failed.getCause(), failed)),
           failed);
@@ -239,7 +250,12 @@ final class PeerClient {
     }
   }
 
-  private String refusal(Target target, int status, JsonNode problem) {
+  private CallException refusal(Target target, int status, JsonNode problem) {
+    return new CallException(
+        explain(target, status, problem), status, problem.path("type").asString(""));
+  }
+
+  private String explain(Target target, int status, JsonNode problem) {
     if (status == 401 && terminal.variable(URL).isPresent()) {
       return "The peer at %s needs one of its keys. Put it into %s.".formatted(target.url(), KEY);
     }

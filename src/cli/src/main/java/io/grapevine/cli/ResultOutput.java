@@ -12,7 +12,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.security.DigestInputStream;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -24,6 +24,8 @@ import tools.jackson.databind.JsonNode;
 
 /** Writes the result of a job to stdout or into a folder, for {@code result} and {@code submit}. */
 final class ResultOutput {
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+
   private final Terminal terminal;
   private final PeerClient peer;
   private final Map<String, Integer> lastNumbers = new HashMap<>();
@@ -94,7 +96,7 @@ final class ResultOutput {
 
   private void print(String path, long size) throws IOException {
     try (var bar = new ProgressBar(terminal, "Downloading");
-        InputStream result = peer.open(path)) {
+        InputStream result = new Download(peer, path, PATIENCE)) {
       if (terminal.isInteractive()) {
         Terminal.copyText(result, terminal.out());
         terminal.out().println();
@@ -114,13 +116,9 @@ final class ResultOutput {
     Path target = Files.createDirectories(terminal.folder().resolve(given));
     Path partial = target.resolve(UUID.randomUUID() + ".part");
     Path saved;
-    try (var bar = new ProgressBar(terminal, "Downloading");
-        var bytes = new DigestInputStream(peer.open(path), Digest.sha256())) {
+    try (var bar = new ProgressBar(terminal, "Downloading")) {
       bar.expect(file.path("size").asLong(0));
-      Files.copy(bar.track(bytes), partial);
-      if (!Digest.ofDigest(bytes.getMessageDigest().digest()).hex().equals(text(file, "digest"))) {
-        throw new IOException("The download of %s is damaged. Try again.".formatted(name));
-      }
+      Download.save(bar.track(new Download(peer, path, PATIENCE)), text(file, "digest"), partial);
       saved = reserve(target, FileEntry.baseName(name));
       Files.move(partial, saved, StandardCopyOption.ATOMIC_MOVE);
     } finally {
@@ -133,12 +131,16 @@ final class ResultOutput {
   private Path reserve(Path target, String name) throws IOException {
     while (true) {
       int number = lastNumbers.merge(name, 1, Integer::sum);
-      String numbered = number == 1 ? name : name.replaceFirst("(?s)^.[^.]*", "$0-" + number);
+
       try {
-        return Files.createFile(target.resolve(numbered));
+        return Files.createFile(target.resolve(numbered(name, number)));
       } catch (FileAlreadyExistsException _) {
         // The next number may be free.
       }
     }
+  }
+
+  static String numbered(String name, int number) {
+    return number == 1 ? name : name.replaceFirst("(?s)^.[^.]*", "$0-" + number);
   }
 }

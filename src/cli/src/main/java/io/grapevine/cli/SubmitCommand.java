@@ -2,18 +2,12 @@ package io.grapevine.cli;
 
 import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.data.JsonText;
 import java.io.IOException;
-import java.net.http.HttpRequest;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.function.UnaryOperator;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -26,7 +20,6 @@ import tools.jackson.databind.JsonNode;
 @Command(name = "submit", description = "Submit a job, and print its id.")
 final class SubmitCommand extends PeerCommand {
   private static final Duration LAST_LINES_WAIT = Duration.ofSeconds(5);
-  private static final Pattern FIELD_NAME = Pattern.compile("(?U)^\\w[\\w.\\[\\]-]*=");
 
   @Parameters(index = "0", paramLabel = "TYPE", description = "The work type.")
   @Nullable WorkType type;
@@ -67,7 +60,7 @@ final class SubmitCommand extends PeerCommand {
     JsonNode job;
     try (var bar = new ProgressBar(terminal, "Uploading")) {
       String path = "/queues/" + type + "/jobs?" + PeerClient.query(options);
-      job = peer.call(path, request(new Upload(terminal, peer, bar)));
+      job = peer.call(path, new Upload(terminal, peer, bar, Map.of()).of(payload));
     }
     JobId id =
         JobId.parse(job.path("id").asString(""))
@@ -88,33 +81,7 @@ final class SubmitCommand extends PeerCommand {
     if (output.folder != null && !wait) {
       return Optional.of("--save needs the result, so add --wait.");
     }
-    for (String word : payload) {
-      String value = FIELD_NAME.matcher(word).replaceFirst("");
-      boolean isWhole =
-          word.startsWith("@") || JsonText.isValue(word.getBytes(StandardCharsets.UTF_8));
-      if (isWhole ? payload.size() > 1 : value.equals(word)) {
-        return Optional.of(
-            "The payload must be one JSON value, such as '\"text\"' or '{\"size\": 3}', or one"
-                + " @FILE, or fields such as video=@a.mkv width=640.");
-      }
-      if (value.startsWith("@")
-          && !(Files.isRegularFile(file(value)) && Files.isReadable(file(value)))) {
-        return Optional.of(file(value) + " is not a regular file that you can read.");
-      }
-    }
-    return Optional.empty();
-  }
-
-  private UnaryOperator<HttpRequest.Builder> request(Upload upload) throws IOException {
-    String first = payload.isEmpty() ? "null" : payload.getFirst();
-    if (FIELD_NAME.matcher(first).find()) {
-      return upload.form(payload);
-    }
-    return first.startsWith("@") ? upload.file(file(first)) : Upload.json(first);
-  }
-
-  private Path file(String value) {
-    return terminal.folder().resolve(value.substring(1));
+    return Upload.mistakeIn(payload, terminal);
   }
 
   private void followLog(JobId id) {

@@ -74,6 +74,11 @@ public record Terminal(
     }
   }
 
+  /** The same terminal, for work that must not draw progress bars of its own. */
+  Terminal withoutProgress() {
+    return new Terminal(environment, folder, in, out, err, isInteractive, false);
+  }
+
   /** Prints one line of a result to stdout. A line break in the text cannot forge a second line. */
   void print(String line) {
     out.println(sanitize(line));

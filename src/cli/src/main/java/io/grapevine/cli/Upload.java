@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.data.Digest;
+import io.grapevine.job.data.JsonText;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -23,22 +24,69 @@ import java.security.DigestInputStream;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 
-/** Builds the request for a payload. Files are streamed from the disk. */
-record Upload(Terminal terminal, PeerClient peer, ProgressBar bar) {
+/**
+ * Builds the request for a payload. Files are streamed from the disk.
+ *
+ * @param digests the digests of the files that the caller has read already
+ */
+record Upload(Terminal terminal, PeerClient peer, ProgressBar bar, Map<Path, Digest> digests) {
+  private static final Pattern FIELD_NAME = Pattern.compile("(?U)^\\w[\\w.\\[\\]-]*=");
+
   /** Up to this size, sending a file costs no more than asking whether the peer has it. */
   private static final int MAX_ALWAYS_SENT = 64 << 10;
+
+  static boolean isField(String word) {
+    return FIELD_NAME.matcher(word).find();
+  }
+
+  /** The file that a word of the form {@code @FILE} or {@code NAME=@FILE} names. */
+  static Optional<Path> fileIn(String word, Terminal terminal) {
+    return Optional.of(FIELD_NAME.matcher(word).replaceFirst(""))
+        .filter(value -> value.startsWith("@"))
+        .map(value -> terminal.folder().resolve(value.substring(1)));
+  }
+
+  /** Says what is wrong with the words of a payload. */
+  static Optional<String> mistakeIn(List<String> payload, Terminal terminal) {
+    for (String word : payload) {
+
+      boolean isWhole = word.startsWith("@") || JsonText.isValue(word.getBytes(UTF_8));
+      if (isWhole ? payload.size() > 1 : !isField(word)) {
+        return Optional.of(
+            "The payload must be one JSON value, such as '\"text\"' or '{\"size\": 3}', or one"
+                + " @FILE, or fields such as video=@a.mkv width=640.");
+      }
+      Path file = fileIn(word, terminal).orElse(null);
+      if (file != null && !(Files.isRegularFile(file) && Files.isReadable(file))) {
+        return Optional.of(file + " is not a regular file that you can read.");
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Builds the request for words without a {@linkplain #mistakeIn mistake}. */
+  UnaryOperator<HttpRequest.Builder> of(List<String> payload) throws IOException {
+    String first = payload.isEmpty() ? "null" : payload.getFirst();
+    if (isField(first)) {
+      return form(payload);
+    }
+    Optional<Path> file = fileIn(first, terminal);
+    return file.isPresent() ? file(file.get()) : json(first);
+  }
 
   static UnaryOperator<HttpRequest.Builder> json(String text) {
     return request -> request.header("Content-Type", Content.JSON).POST(ofString(text));
   }
 
   /** A JSON file is a JSON payload. Any other one travels as a file, and keeps its name. */
-  UnaryOperator<HttpRequest.Builder> file(Path file) throws IOException {
+  private UnaryOperator<HttpRequest.Builder> file(Path file) throws IOException {
     String name = file.toFile().getName();
     BodyPublisher body = content(file);
     return request -> {
@@ -51,7 +99,7 @@ record Upload(Terminal terminal, PeerClient peer, ProgressBar bar) {
   }
 
   /** A form (RFC 7578) of fields such as {@code width=640} and {@code video=@a.mkv}. */
-  UnaryOperator<HttpRequest.Builder> form(List<String> fields) throws IOException {
+  private UnaryOperator<HttpRequest.Builder> form(List<String> fields) throws IOException {
     String boundary = UUID.randomUUID().toString();
     List<BodyPublisher> pieces = new ArrayList<>();
     for (String field : fields) {
@@ -78,13 +126,25 @@ record Upload(Terminal terminal, PeerClient peer, ProgressBar bar) {
     if (Files.size(file) <= MAX_ALWAYS_SENT) {
       return Optional.empty();
     }
-    try (var reading = new ProgressBar(terminal, "Reading");
-        var bytes = new DigestInputStream(Files.newInputStream(file), Digest.sha256())) {
-      reading.expect(Files.size(file));
-      reading.track(bytes).transferTo(OutputStream.nullOutputStream());
-      Digest digest = Digest.ofDigest(bytes.getMessageDigest().digest());
-      var missing = peer.call("/files/missing", json("{\"digests\":[\"%s\"]}".formatted(digest)));
-      return missing.path("digests").isEmpty() ? Optional.of(digest) : Optional.empty();
+    Digest digest = digests.get(file);
+    if (digest == null) {
+      try (var reading = new ProgressBar(terminal, "Reading")) {
+        reading.expect(Files.size(file));
+        digest = digestOf(reading.track(Files.newInputStream(file)));
+      }
+    }
+    var missing = peer.call("/files/missing", json("{\"digests\":[\"%s\"]}".formatted(digest)));
+    return missing.path("digests").isEmpty() ? Optional.of(digest) : Optional.empty();
+  }
+
+  static Digest digestOf(Path file) throws IOException {
+    return digestOf(Files.newInputStream(file));
+  }
+
+  private static Digest digestOf(InputStream source) throws IOException {
+    try (var bytes = new DigestInputStream(source, Digest.sha256())) {
+      bytes.transferTo(OutputStream.nullOutputStream());
+      return Digest.ofDigest(bytes.getMessageDigest().digest());
     }
   }
 

@@ -1,0 +1,163 @@
+package io.grapevine.cli;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.text.Normalizer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * One file of a {@code map}.
+ *
+ * @param name the relative path of the file, such as {@code talks/a.wav}
+ * @param stem the relative path of its result without a suffix, such as {@code talks/a}
+ */
+record MapInput(Path file, long size, String name, String stem) {
+  private static final Pattern SUFFIX = Pattern.compile("(?<=[^/])\\.[^./\\s]+\\z");
+
+  /**
+   * Lists the files at or below these paths, in the order of their names.
+   *
+   * @throws IllegalArgumentException if there are none, or their results would have no place
+   */
+  static List<MapInput> find(List<Path> paths, Path output, Terminal terminal) throws IOException {
+    Path realOutput = realPathOf(output);
+    SortedMap<String, Path> files = new TreeMap<>();
+    for (Path path : paths) {
+      require(Files.exists(path), path + " does not exist. Name folders or files.");
+      Path root = path.toRealPath();
+      require(
+          !root.startsWith(realOutput) && !realOutput.startsWith(root),
+          "The results in %s would mix with the input %s. Save them elsewhere."
+              .formatted(output, path.normalize()));
+      Path prefix =
+          paths.size() == 1 && Files.isDirectory(root)
+              ? Path.of("")
+              : nameOf(path.normalize(), terminal.folder());
+      for (Path file : filesIn(root, terminal)) {
+        String name =
+            prefix.resolve(root.relativize(file)).toString().replace(File.separatorChar, '/');
+        Path other = requireNonNullElse(files.put(name, file), file);
+        require(
+            other.equals(file),
+            "%s and %s would get the same result. Run the command in a folder above both."
+                .formatted(other, file));
+      }
+    }
+    require(!files.isEmpty(), "There are no files to work on. Name a folder that has some.");
+    return withStems(files);
+  }
+
+  private static Path nameOf(Path path, Path workingDirectory) {
+    return path.startsWith(workingDirectory)
+        ? workingDirectory.relativize(path)
+        : path.getFileName();
+  }
+
+  private static Path realPathOf(Path path) throws IOException {
+    return Files.exists(path)
+        ? path.toRealPath()
+        : realPathOf(requireNonNull(path.getParent())).resolve(path.getFileName()).normalize();
+  }
+
+  private static List<Path> filesIn(Path root, Terminal terminal) throws IOException {
+    List<Path> found = new ArrayList<>();
+    Predicate<Path> isHidden = it -> !it.equals(root) && it.toFile().getName().startsWith(".");
+    var visitor =
+        new SimpleFileVisitor<Path>() {
+          @Override
+          public FileVisitResult preVisitDirectory(Path folder, BasicFileAttributes attributes) {
+            return isHidden.test(folder) || isDataOfPeer(folder, terminal)
+                ? FileVisitResult.SKIP_SUBTREE
+                : FileVisitResult.CONTINUE;
+          }
+
+          @Override
+          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+            return attributes.isRegularFile() ? add(file) : FileVisitResult.CONTINUE;
+          }
+
+          // An unreadable folder later fails like an unreadable file, and stops nothing else.
+          @Override
+          public FileVisitResult visitFileFailed(Path file, IOException failure) {
+            return add(file);
+          }
+
+          private FileVisitResult add(Path file) {
+            if (!isHidden.test(file)) {
+              found.add(file);
+            }
+            return FileVisitResult.CONTINUE;
+          }
+        };
+    // A pattern such as data/* names the keys themselves, but data/videos may be the user's.
+    boolean mayBeOfPeer =
+        !Files.isDirectory(root) || root.toFile().getName().startsWith("grapevine-");
+    if (!mayBeOfPeer || !isDataOfPeer(root.resolveSibling(""), terminal)) {
+      Files.walkFileTree(root, visitor);
+    }
+    return found;
+  }
+
+  private static boolean isDataOfPeer(Path folder, Terminal terminal) {
+    boolean isData =
+        Stream.of("peer.key", "network.keys", "grapevine.db")
+            .map(folder::resolve)
+            .anyMatch(Files::exists);
+    if (isData) {
+      terminal.note(folder + " is skipped, because it has the keys or the store of a peer.");
+    }
+    return isData;
+  }
+
+  /** A file keeps its suffix if another file or a folder would otherwise have the same name. */
+  private static List<MapInput> withStems(SortedMap<String, Path> files) {
+    Map<String, Integer> uses = new HashMap<>();
+    for (String name : files.keySet()) {
+      uses.merge(folded(withoutSuffix(name)), 1, Integer::sum);
+      for (int end = name.length(); end > 0; end = name.lastIndexOf('/', end - 1)) {
+        uses.merge(folded(name.substring(0, end)), 1, Integer::sum);
+      }
+    }
+    List<MapInput> inputs = new ArrayList<>();
+    files.forEach(
+        (name, file) -> {
+          boolean isShared = uses.getOrDefault(folded(withoutSuffix(name)), 0) > 1;
+          inputs.add(
+              new MapInput(
+                  file, file.toFile().length(), name, isShared ? name : withoutSuffix(name)));
+        });
+    return inputs;
+  }
+
+  static String withoutSuffix(String name) {
+    return SUFFIX.matcher(name).replaceFirst("");
+  }
+
+  /** Some file systems ignore the case of a name and its Unicode normalization form. */
+  static String folded(String name) {
+    return Normalizer.normalize(name, Normalizer.Form.NFC).toLowerCase(Locale.ROOT);
+  }
+
+  private static void require(boolean condition, String mistake) {
+    if (!condition) {
+      throw new IllegalArgumentException(mistake);
+    }
+  }
+}

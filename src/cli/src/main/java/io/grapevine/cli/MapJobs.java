@@ -1,0 +1,156 @@
+package io.grapevine.cli;
+
+import io.grapevine.cli.MapRun.FileFailedException;
+import io.grapevine.job.data.Digest;
+import java.io.IOException;
+import java.net.http.HttpRequest;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.Semaphore;
+import java.util.function.UnaryOperator;
+import tools.jackson.databind.JsonNode;
+
+/** The calls of a {@code map} about its jobs. They wait for room, and for a peer that restarts. */
+final class MapJobs {
+  /** For so long the peer may be away before the command ends. */
+  static final Duration MAX_OUTAGE = Duration.ofMinutes(10);
+
+  /** For so long a file waits for room when no job of this command is left to free any. */
+  private static final Duration MAX_STANDSTILL = Duration.ofMinutes(1);
+
+  /** A file is sent at least so often, since the standstill may have been an outage. */
+  private static final int MIN_TRIES = 3;
+
+  /**
+   * Small files are sent side by side, which hides the round trips. A large one is sent alone, so
+   * that several cannot use up the room before any is whole.
+   */
+  private static final int MEGABYTES_AT_ONCE = 16;
+
+  private final Terminal terminal;
+  private final PeerClient peer;
+  private final MapTemplate template;
+  private final MapProgress progress;
+  private final Semaphore uploads = new Semaphore(MEGABYTES_AT_ONCE, true);
+
+  /** The ids of the jobs that are awaited or not yet released, the oldest first. */
+  private final NavigableSet<String> open = new ConcurrentSkipListSet<>();
+
+  private volatile long lastReleaseAt = System.nanoTime();
+
+  MapJobs(Terminal terminal, PeerClient peer, MapTemplate template, MapProgress progress) {
+    this.terminal = terminal.withoutProgress();
+    this.peer = peer;
+    this.template = template;
+    this.progress = progress;
+  }
+
+  /** Submits a file as soon as the peer has room for it, and returns the id of its job. */
+  String submit(MapInput input, Digest digest, String key)
+      throws IOException, InterruptedException {
+    int megabytes = Math.clamp(input.size() >> 20, 1, MEGABYTES_AT_ONCE);
+    uploads.acquire(megabytes);
+    try {
+      for (int tries = 1; ; tries++) {
+        try {
+          return send(input, digest, key);
+        } catch (CallException refused) {
+          requireHope(refused, tries);
+          Patience.pause(tries);
+        }
+      }
+    } finally {
+      uploads.release(megabytes);
+    }
+  }
+
+  private String send(MapInput input, Digest digest, String key) throws IOException {
+    Map<Path, Digest> digests = new HashMap<>(template.digests());
+    digests.put(input.file(), digest);
+    var payload =
+        new Upload(terminal, peer, new ProgressBar(terminal, "Uploading"), digests)
+            .of(template.payloadFor(input.file()));
+    String path = "/queues/" + template.type() + "/jobs?" + PeerClient.query(template.options());
+    return peer.call(path, it -> payload.apply(it).header("Idempotency-Key", key))
+        .path("id")
+        .asString("");
+  }
+
+  /** Throws unless a later submission of the same file may be accepted. */
+  private void requireHope(CallException refused, int tries) throws IOException {
+    if (refused.is("unauthenticated", "right-missing", "invalid-request", "idempotency-conflict")) {
+      throw refused;
+    }
+    if (refused.status() == 0) {
+      // A peer that refuses a large body may close the connection before its answer is read.
+      var _ = call("/queues/" + template.type(), UnaryOperator.identity());
+    }
+    boolean isStuck =
+        tries >= MIN_TRIES
+            && open.isEmpty()
+            && System.nanoTime() - lastReleaseAt > MAX_STANDSTILL.toNanos();
+    if (isStuck || !(refused.isTemporary() || refused.is("unknown-file"))) {
+      throw new FileFailedException(
+          refused.status() == 0
+              ? "Its upload keeps breaking off. Check the peer's free disk space, and the limits of"
+                  + " any proxy."
+              : refused.getMessage());
+    }
+  }
+
+  /** Waits until a job has ended, and returns it. The caller has to {@link #release} it. */
+  JsonNode await(String id) throws IOException {
+    open.add(id);
+    while (true) {
+      JsonNode job = call("/jobs/" + id, it -> it.header("Prefer", "wait=10"));
+      if (job.path("outcomeOnly").asBoolean(false)) {
+        throw new CallException("The peer has deleted job " + id + ".", 404, "/job-not-found");
+      }
+      if (job.hasNonNull("finishedAt")) {
+        return job;
+      }
+      if (open.lower(id) == null && job.hasNonNull("waitsFor")) {
+        progress.noteOnce("The next job waits. " + job.path("waitsFor").asString(""));
+      }
+      Patience.pause(1); // A busy peer answers without waiting.
+    }
+  }
+
+  void cancel(String id) throws IOException {
+    change(id, "cancel");
+  }
+
+  void release(String id) throws IOException {
+    change(id, "release");
+    lastReleaseAt = System.nanoTime();
+    open.remove(id);
+  }
+
+  /** It does no harm if the job is gone, or is not in the state for this action. */
+  private void change(String id, String action) throws IOException {
+    try {
+      var _ =
+          call("/jobs/" + id + "/" + action, it -> it.POST(HttpRequest.BodyPublishers.noBody()));
+    } catch (CallException refused) {
+      if (refused.isTemporary()) {
+        throw refused;
+      }
+    }
+  }
+
+  private JsonNode call(String path, UnaryOperator<HttpRequest.Builder> details)
+      throws IOException {
+    for (var patience = new Patience(MAX_OUTAGE); ; ) {
+      try {
+        return peer.call(path, details);
+      } catch (CallException failed) {
+        patience.pauseAfter(failed);
+        progress.noteOnce("The peer is away or busy. This command waits for up to ten minutes.");
+      }
+    }
+  }
+}
