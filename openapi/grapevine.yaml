@@ -2945,6 +2945,10 @@ components:
         part:
           anyOf: [{$ref: "#/components/schemas/Part"}, {type: "null"}]
           description: Null unless the job is a child.
+        payloadFiles:
+          type: array
+          items: {type: string}
+          description: The names of the first files of the payload. Only a dead job that has files and no parent has this member.
         children:
           description: Null unless the job has children, which a batch has once it has started. The filter parent of listJobs lists them.
           anyOf:

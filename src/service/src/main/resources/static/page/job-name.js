@@ -18,11 +18,11 @@ const TELLING = ['name', 'title', 'prompt', 'content', 'input', 'file', 'path', 
 /** By the id of the job; empty for a payload that is private, or is neither JSON nor files. */
 const names = new Map();
 
-/** The number of a child, and the label "name", else the names of the files or a text of the payload; empty if there is none. */
+/** The number and the files of a child, else the label "name", else the names of the files or a text of the payload; empty if there is none. */
 export function nameOf(job, stored) {
   const text =
-    job.labels?.name ||
     job.part?.files.join(', ') ||
+    job.labels?.name ||
     ((stored?.json || stored?.name || stored?.files) && describe(stored)) ||
     names.get(job.id) ||
     '';

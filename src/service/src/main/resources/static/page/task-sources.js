@@ -234,7 +234,10 @@ function periodChoice(period, choose) {
 /** Shows the children of a job in an element. The stream of all jobs leaves children out, so they are polled. */
 export function showChildTimeline(element, parent, isParentOpen, signal) {
   let children = new JobList({ parent }, signal);
-  const stream = new TaskStream(signal, { targetOf: job => [`${job.type} ${nameOf(job) || job.id}`, 'jobs/' + job.id] });
+  const stream = new TaskStream(signal, {
+    targetOf: job => [`${job.type} ${nameOf(job) || job.id}`, 'jobs/' + job.id],
+    labelOf: job => job.part?.files.join(', '),
+  });
   const note = h('p', { class: 'hint' });
   let isComplete = false;
   const draw = () => {

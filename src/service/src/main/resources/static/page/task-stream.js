@@ -49,6 +49,7 @@ export class TaskStream {
    * @param options "range" gives the range to show for the bars and the present time; without it, all bars are shown on
    *   an axis that counts from their start. "isByType" colours by work type instead of by outcome. "isOneJob" leaves
    *   out what the page of a job says anyway. "targetOf" gives the name and the path of the view that a job leads to.
+   *   "labelOf" may give a shorter text for its bars.
    */
   constructor(signal, options = {}) {
     this.#options = {
@@ -146,7 +147,8 @@ export class TaskStream {
       traced: this.#traced(),
       brush: this.#brush,
       colourOf: bar => this.#colourOf(bar),
-      labelOf: bar => (isByType && bar.outcome !== 'failed' ? this.#options.targetOf(bar.job)[0] : endOf(bar)),
+      labelOf: bar =>
+        this.#options.labelOf?.(bar.job) || (isByType && bar.outcome !== 'failed' ? this.#options.targetOf(bar.job)[0] : endOf(bar)),
     });
   }
 

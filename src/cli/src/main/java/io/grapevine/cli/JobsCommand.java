@@ -4,6 +4,7 @@ import io.grapevine.job.JobId;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -60,7 +61,12 @@ final class JobsCommand extends ListCommand {
 
   @Override
   List<String> row(JsonNode job) {
-    String part = part(job);
+    String part =
+        part(job)
+            + job.path("payloadFiles")
+                .valueStream()
+                .map(JsonNode::asString)
+                .collect(Collectors.joining(", "));
     String note = job.hasNonNull("progress") ? progress(job) : text(job, "error");
     return List.of(
         text(job, "id"),

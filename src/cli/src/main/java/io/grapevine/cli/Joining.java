@@ -53,6 +53,11 @@ record Joining(Terminal terminal, Settings settings) {
       return;
     }
     Invitation invitation = Invitation.parse(line).at(settings.bootstrap());
+    if (invitation.inviter().equals(identity.peerId())) {
+      throw new IOException(
+          "The data folder %s is a copy of the inviting machine's, with its keys. Delete the peer's files from this copy, and join again. Leave that folder out when you copy a project."
+              .formatted(keyFile.getParent()));
+    }
     if (!JoinClient.rejoin(invitation, identity.peerId(), file)) {
       redeem(invitation, identity, file);
     }

@@ -63,6 +63,9 @@ public interface JobTrees {
   /** Describes a child; empty for any other job. */
   Optional<Part> partOf(JobSpec child);
 
+  /** The names of the first files in the payload of any job, as a {@link Part} has them. */
+  List<String> payloadFilesOf(JobId job);
+
   /**
    * The next few children that have ended after the one with this sequence number, which may be 0.
    */

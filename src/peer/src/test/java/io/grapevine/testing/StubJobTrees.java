@@ -37,4 +37,9 @@ public interface StubJobTrees extends JobTrees {
   default Optional<Part> partOf(JobSpec child) {
     return Optional.empty();
   }
+
+  @Override
+  default List<String> payloadFilesOf(JobId job) {
+    return List.of();
+  }
 }

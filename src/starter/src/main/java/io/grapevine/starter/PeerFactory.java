@@ -48,6 +48,8 @@ import io.grapevine.starter.settings.StartupException;
 import io.grapevine.starter.settings.WorkerProperties;
 import io.grapevine.storage.jobs.SqlBackend;
 import io.grapevine.storage.sql.StoreException;
+import io.grapevine.work.WorkHandler;
+import io.grapevine.work.echo.EchoHandler;
 import io.grapevine.work.runner.Availability;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
@@ -66,6 +68,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -274,8 +277,30 @@ final class PeerFactory {
     SortedMap<WorkType, Integer> types = new TreeMap<>(catalog.concurrency());
     if (worker.workTypes().isEmpty()) {
       types.keySet().removeIf(type -> !catalog.handler(type).orElseThrow().isOfferedByDefault());
+    } else if (!isEmbedded) {
+      types.keySet().forEach(this::warnIfLeftOut);
     }
     return types;
+  }
+
+  /**
+   * {@code grapevine work} chooses the types by itself, so their owner may not know of the list.
+   */
+  private void warnIfLeftOut(WorkType type) {
+    WorkHandler handler = catalog.handler(type).orElseThrow();
+    if (handler.isOfferedByDefault()
+        && !(handler instanceof EchoHandler)
+        && !worker.workTypes().contains(type)) {
+      String chosen =
+          worker.workTypes().stream().map(WorkType::name).collect(Collectors.joining(","));
+      LOG.warn(
+          "The work type {} is configured, but this worker offers only {}. To offer it too, add"
+              + " --grapevine.worker.work-types={},{}",
+          type,
+          chosen,
+          chosen,
+          type);
+    }
   }
 
   private List<WorkTypeDescription> enabledTypes() {

@@ -75,20 +75,26 @@ final class SqlJobTrees implements JobTrees {
 
   @Override
   public Optional<Part> partOf(JobSpec child) {
-    RowMapper<Part> mapper =
-        (row, _) -> {
-          FileList files =
-              row.getBytes("payload") == null
-                  ? FileList.EMPTY
-                  : ContentColumns.read(row, "payload", Blob.Source.NONE).files();
-          // A long list is outside the row, and may be gone.
-          return new Part(
-              row.getInt("place"),
-              files.text().bytes().isLarge()
-                  ? List.of()
-                  : files.stream().limit(FILES_NAMED).map(FileEntry::name).toList());
-        };
+    RowMapper<Part> mapper = (row, _) -> new Part(row.getInt("place"), fileNames(row));
     return query(sql("part_of").with("job", child.id()), mapper).stream().findFirst();
+  }
+
+  @Override
+  public List<String> payloadFilesOf(JobId job) {
+    return query(sql("payload_with_files").with("job", job), (row, _) -> fileNames(row)).stream()
+        .flatMap(List::stream)
+        .toList();
+  }
+
+  private static List<String> fileNames(ResultSet row) throws SQLException {
+    FileList files =
+        row.getBytes("payload") == null
+            ? FileList.EMPTY
+            : ContentColumns.read(row, "payload", Blob.Source.NONE).files();
+    // A long list is outside the row, and may be gone.
+    return files.text().bytes().isLarge()
+        ? List.of()
+        : files.stream().limit(FILES_NAMED).map(FileEntry::name).toList();
   }
 
   @Override

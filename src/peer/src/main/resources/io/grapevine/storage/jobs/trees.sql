@@ -95,6 +95,9 @@ SELECT place, payload_type, payload_digest, payload_whole_size, CASE WHEN payloa
 FROM ${schema}.children CROSS JOIN ${schema}.submissions
 WHERE parent = (SELECT parent FROM ${schema}.jobs WHERE id = :job) AND children.job = :job AND submissions.job ${equals children.job}
 
+-- name: payload_with_files
+SELECT payload_type, payload_digest, payload, payload_whole_size FROM ${schema}.submissions WHERE job = :job AND payload_whole_size IS NOT NULL
+
 -- name: sequence_of
 SELECT ended FROM ${schema}.children WHERE parent = :parent AND place = :place AND ended + 0 > 0
 

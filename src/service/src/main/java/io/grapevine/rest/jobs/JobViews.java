@@ -45,8 +45,16 @@ final class JobViews {
         job,
         ResultView.summary(job),
         (job.isRetrying() ? circumstances(job) : stored(job)).inTree(partOf(job), null),
+        payloadFilesOf(job),
         null,
         names);
+  }
+
+  /** Only a dead job is worth this further query. A child has its files in its part. */
+  private List<String> payloadFilesOf(Job job) {
+    return job.status().isDead() && job.spec().parent() == null
+        ? store.trees().payloadFilesOf(job.id())
+        : List.of();
   }
 
   private JobTrees.@Nullable Part partOf(Job job) {
@@ -146,6 +154,7 @@ final class JobViews {
         job,
         result,
         circumstances(job).inTree(partOf(job), FailedPart.of(job, store).orElse(null)),
+        payloadFilesOf(job),
         callback,
         names);
   }

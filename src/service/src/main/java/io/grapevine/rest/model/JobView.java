@@ -61,6 +61,7 @@ public record JobView(
     @Nullable String retriedBy,
     @Nullable String parent,
     JobTrees.@Nullable Part part,
+    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> payloadFiles,
     @Nullable ChildrenView children,
     @Nullable ProgressView progress,
     List<AttemptView> attempts,
@@ -130,6 +131,7 @@ public record JobView(
         job,
         ResultView.summary(job),
         new Circumstances(null, job.refusals(), null, null),
+        List.of(),
         null,
         names);
   }
@@ -138,6 +140,7 @@ public record JobView(
       Job job,
       @Nullable ResultView result,
       Circumstances now,
+      List<String> payloadFiles,
       @Nullable CallbackStatus callback,
       PeerNames names) {
     JobSpec spec = job.spec();
@@ -167,6 +170,7 @@ public record JobView(
         Views.text(now.retriedBy()),
         Views.text(spec.parent()),
         now.part(),
+        payloadFiles,
         now.children() == null ? null : ChildrenView.of(now.children()),
         now.children() != null && outcome == null
             ? ProgressView.of(now.children(), job)
@@ -204,6 +208,7 @@ public record JobView(
         null,
         null,
         null,
+        List.of(),
         null,
         null,
         List.of(),
@@ -327,7 +332,8 @@ public record JobView(
       String message =
           children.total() == 0
               ? "Making its children"
-              : "%s of %s children have ended".formatted(ended, children.total());
+              : "%s of %s children have ended".formatted(ended, children.total())
+                  + (children.failed() == 0 ? "" : ", and %s failed".formatted(children.failed()));
       // Joining their results is one more step, so an unfinished parent is never at 100.
       return new ProgressView(
           100 * ended / (children.total() + 1),
