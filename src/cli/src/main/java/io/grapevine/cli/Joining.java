@@ -59,6 +59,11 @@ record Joining(Terminal terminal, Settings settings) {
               .formatted(keyFile.getParent()));
     }
     if (!JoinClient.rejoin(invitation, identity.peerId(), file)) {
+      if (hasJoined) {
+        terminal.note(
+            "%s already has the identity of a member. If it was copied from another machine, delete the peer's files there, and join with a new invitation."
+                .formatted(keyFile.getParent()));
+      }
       redeem(invitation, identity, file);
     }
   }

@@ -74,26 +74,31 @@ final class MapJobs {
     var payload =
         new Upload(terminal, peer, new ProgressBar(terminal, "Uploading"), digests)
             .of(template.payloadFor(input.file()));
+    // The peer can then refuse a large file before it is sent.
+    boolean isLarge = (input.size() >> 20) >= MEGABYTES_AT_ONCE;
     String path = "/queues/" + template.type() + "/jobs?" + PeerClient.query(template.options());
-    return peer.call(path, it -> payload.apply(it).header("Idempotency-Key", key))
+    return peer.call(
+            path, it -> payload.apply(it).header("Idempotency-Key", key).expectContinue(isLarge))
         .path("id")
         .asString("");
   }
 
   /** Throws unless a later submission of the same file may be accepted. */
   private void requireHope(CallException refused, int tries) throws IOException {
-    if (refused.is("unauthenticated", "right-missing", "invalid-request", "idempotency-conflict")) {
+    if (!refused.isTemporary() && !refused.is("unknown-file")) {
       throw refused;
     }
-    if (refused.status() == 0) {
-      // A peer that refuses a large body may close the connection before its answer is read.
-      var _ = call("/queues/" + template.type(), UnaryOperator.identity());
+    // This waits out an outage. A peer that answers here has refused the file, even if it has only
+    // closed the connection.
+    var _ = call("/queues/" + template.type(), UnaryOperator.identity());
+    if (tries >= MIN_TRIES && open.isEmpty()) {
+      progress.noteOnce("The next file waits for room. " + refused.getMessage());
     }
     boolean isStuck =
         tries >= MIN_TRIES
             && open.isEmpty()
             && System.nanoTime() - lastReleaseAt > MAX_STANDSTILL.toNanos();
-    if (isStuck || !(refused.isTemporary() || refused.is("unknown-file"))) {
+    if (isStuck) {
       throw new FileFailedException(
           refused.status() == 0
               ? "Its upload keeps breaking off. Check the peer's free disk space, and the limits of"

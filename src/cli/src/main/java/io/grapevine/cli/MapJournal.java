@@ -122,8 +122,12 @@ final class MapJournal implements Closeable {
     return (JSON.writeValueAsString(entry) + "\n").getBytes(UTF_8);
   }
 
-  Optional<Entry> find(MapInput input) {
-    return Optional.ofNullable(entries.get(input.name()));
+  List<Entry> all() {
+    return List.copyOf(entries.values());
+  }
+
+  Optional<Entry> find(String input) {
+    return Optional.ofNullable(entries.get(input));
   }
 
   /** Appends an entry and returns it. It survives a kill, and after {@link #sync} a power cut. */

@@ -7,15 +7,16 @@ import io.grapevine.cli.MapJournal.OpenJob;
 import io.grapevine.cli.MapJournal.Work;
 import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.job.data.Digest;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
-import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
@@ -73,11 +74,12 @@ final class MapRun {
 
   /** Returns when each file is done or has failed, and throws if no file could go on. */
   void run(List<MapInput> inputs) throws IOException {
+    cancelOrphans(inputs);
     // The jobs of an earlier run come first, since their results may have the room that new ones
     // need.
     Queue<MapInput> waiting =
         inputs.stream()
-            .sorted(Comparator.comparing(it -> journal.find(it).map(Entry::job).isEmpty()))
+            .sorted(Comparator.comparing(it -> journal.find(it.name()).map(Entry::job).isEmpty()))
             .collect(Collectors.toCollection(ConcurrentLinkedQueue::new));
     ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     try {
@@ -107,6 +109,20 @@ final class MapRun {
     }
   }
 
+  /** The job of a file that was deleted, perhaps because it hung, must not hold a slot or room. */
+  private void cancelOrphans(List<MapInput> inputs) throws IOException {
+    Set<String> names = inputs.stream().map(MapInput::name).collect(Collectors.toSet());
+    for (Entry entry : journal.all()) {
+      if (entry.job() != null
+          && entry.job().id() != null
+          && !names.contains(entry.input())
+          && !new File(entry.source()).exists()) {
+        jobs.cancel(entry.job().id());
+        release(entry.input());
+      }
+    }
+  }
+
   private void process(MapInput input) throws IOException, InterruptedException {
     try {
       Entry entry = plan(input);
@@ -120,22 +136,22 @@ final class MapRun {
     } catch (FileSystemException | InvalidPathException failed) {
       progress.failed(input, failed.toString());
     }
-    release(input);
+    release(input.name());
   }
 
   /** Returns the entry to go on with, and cancels an earlier job that is no longer wanted. */
   private Entry plan(MapInput input) throws IOException, InterruptedException {
     Work work = new Work(digestOf(input).hex(), template.type().name(), template.arguments());
     String source = input.file().toString();
-    Entry earlier = journal.find(input).orElse(null);
+    Entry earlier = journal.find(input.name()).orElse(null);
     if (earlier == null) {
       return new Entry(input.name(), source, work, null, List.of(), Map.of());
     }
     if (!earlier.source().equals(source)
         && !earlier.work().digest().equals(work.digest())
-        && Files.exists(Path.of(earlier.source()))) {
+        && output.hasAll(earlier)) {
       throw new FileFailedException(
-          "Its result would replace that of %s. Save it in another folder."
+          "Its result would replace that of %s. Delete that result, or save this one in another folder."
               .formatted(earlier.source()));
     }
     boolean isSame = earlier.work().equals(work);
@@ -144,15 +160,24 @@ final class MapRun {
       jobs.cancel(job.id());
     }
     if (isSame) {
-      return earlier;
+      // The folder may have been moved.
+      Entry moved =
+          new Entry(input.name(), source, work, job, earlier.outputs(), earlier.written());
+      return moved.equals(earlier) ? earlier : journal.record(moved);
     }
-    release(input);
+    if (output.hasAll(earlier)) {
+      progress.noteOnce(
+          "Some files have changed, or get other work than before. Their new results replace"
+              + " earlier ones of the same name.");
+    }
+    release(input.name());
     return new Entry(input.name(), source, work, null, List.of(), earlier.written());
   }
 
   private Digest digestOf(MapInput input) throws FileFailedException, InterruptedException {
     readers.acquire();
     try {
+      // A name that the locale cannot encode fails here, and not halfway.
       return Upload.digestOf(Path.of(input.file().toString()));
     } catch (IOException | InvalidPathException failed) {
       throw new FileFailedException(
@@ -172,14 +197,17 @@ final class MapRun {
           return;
         }
       } catch (CallException failed) {
-        if (!failed.is("job-not-found", "file-gone", "data-damaged", "idempotency-conflict")) {
-          throw failed;
+        if (failed.isTemporary()
+            || failed.is("unauthenticated", "right-missing", "invalid-request")) {
+          throw failed; // This would happen to every file.
         }
-        if (++losses == MAX_LOSSES) {
+        boolean isLost =
+            failed.is("job-not-found", "file-gone", "data-damaged", "idempotency-conflict");
+        if (!isLost || ++losses == MAX_LOSSES) {
           throw new FileFailedException(failed.getMessage());
         }
       }
-      release(input);
+      release(input.name());
     }
   }
 
@@ -210,7 +238,7 @@ final class MapRun {
   }
 
   /** The files of a failed job are released too, or they would stay in the quota for an hour. */
-  private void release(MapInput input) throws IOException {
+  private void release(String input) throws IOException {
     Entry entry = journal.find(input).orElse(null);
     if (entry != null && entry.job() != null && entry.job().id() != null) {
       jobs.release(entry.job().id());

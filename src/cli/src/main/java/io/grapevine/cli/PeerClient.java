@@ -204,10 +204,12 @@ final class PeerClient {
     long uploadSeconds =
         request.bodyPublisher().map(HttpRequest.BodyPublisher::contentLength).orElse(0L)
             / MIN_BYTES_PER_SECOND;
+    var response = http().sendAsync(request, body);
     try {
       // The timeout of a request would cover only the headers of the response.
-      return http().sendAsync(request, body).get(TIMEOUT_SECONDS + uploadSeconds, TimeUnit.SECONDS);
+      return response.get(TIMEOUT_SECONDS + uploadSeconds, TimeUnit.SECONDS);
     } catch (ExecutionException | TimeoutException failed) {
+      response.cancel(true);
       for (Throwable cause = failed; cause != null; cause = cause.getCause()) {
         if (cause instanceof FileSystemException ofUpload) {
           throw ofUpload;
