@@ -78,6 +78,7 @@ nav:
       - Operations:
           - guides/install.md
           - guides/members.md
+          - guides/follow-branch.md
           - guides/server.md
           - guides/containers.md
           - guides/kubernetes.md

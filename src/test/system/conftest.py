@@ -98,6 +98,7 @@ def user_software(options, tmp_path_factory):
             (folder / "bin" / name).symlink_to(program)
     shutil.copy(uv, folder / "bin")
     sources = options.wheel or [ROOT / "src/python", ROOT / "src/python/launcher"]
+    sources = [*sources, "colorama"]  # uv locks for all platforms, and tqdm needs this on Windows.
     pip = [sys.executable, "-m", "pip", "--python", PYTHON]
     environment = os.environ | {"GRAPEVINE_JAR": "from-target"}
     subprocess.run([*pip, "wheel", "-q", "--wheel-dir", folder / "wheels", *sources], env=environment, check=True)
