@@ -92,24 +92,30 @@ def isolated_link(stack):
 
 def start_peers(link, stack, code):
     """Starts a requester, and a worker with this Python code behind the link. Returns a client."""
-    folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-    module = folder / "tasks.py"
+    module = Path(stack.enter_context(tempfile.TemporaryDirectory()), "tasks.py")
     module.write_text(code)
+    return stack.enter_context(Client(start_requester_and_worker(link, stack, module)))
+
+
+def start_requester_and_worker(link, stack, *work):
+    """Starts a requester, and `grapevine work` with these arguments behind the link. Returns the requester's URL."""
+    folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
     port, address = http.free_port(), f"/ip4/127.0.0.1/tcp/{link.port}"
     grapevine = [JAVA, *JVM_OPTIONS, "-jar", JAR]
 
-    def peer(command, settings):
+    def peer(command, settings, *rest):
         arguments = as_arguments({"network.secret-file": folder / "secret", "network.mdns": False} | settings)
-        program = Program(*command, f"--server.port={port}", *arguments, GRAPEVINE_PYTHON=sys.executable)
+        program = Program(*command, f"--server.port={port}", *arguments, *rest, GRAPEVINE_PYTHON=sys.executable)
         return stack.enter_context(program)
 
     requester = peer(grapevine, {"roles": "requester", "access.open": True, "network.listen": address})
     peer(
-        ["ip", "netns", "exec", link.namespace, *grapevine, "work", module],
+        ["ip", "netns", "exec", link.namespace, *grapevine, "work"],
         {"roles": "worker", "network.listen": free_address(), "network.bootstrap": address},
+        *work,
     )
     requester.await_output("is ready as peer")
-    return stack.enter_context(Client(f"http://127.0.0.1:{port}"))
+    return f"http://127.0.0.1:{port}"
 
 
 def start_grapevine(link, stack):
