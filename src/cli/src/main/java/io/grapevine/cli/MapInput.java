@@ -13,9 +13,11 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.text.Normalizer;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -27,8 +29,9 @@ import java.util.stream.Stream;
  *
  * @param name the relative path of the file, such as {@code talks/a.wav}
  * @param stem the relative path of its result without a suffix, such as {@code talks/a}
+ * @param bareName the same for a result that is a folder or has no suffix
  */
-record MapInput(Path file, long size, String name, String stem) {
+record MapInput(Path file, long size, String name, String stem, String bareName) {
   private static final Pattern SUFFIX = Pattern.compile("(?<=[^/])\\.[^./\\s]+\\z");
 
   /**
@@ -126,24 +129,34 @@ record MapInput(Path file, long size, String name, String stem) {
     return isData;
   }
 
-  /** A file keeps its suffix if another file or a folder would otherwise have the same name. */
+  /** A file keeps its suffix if its result would otherwise collide with another one. */
   private static List<MapInput> withStems(SortedMap<String, Path> files) {
     Map<String, Integer> uses = new HashMap<>();
+    Set<String> folders = new HashSet<>();
     for (String name : files.keySet()) {
       uses.merge(folded(withoutSuffix(name)), 1, Integer::sum);
-      for (int end = name.length(); end > 0; end = name.lastIndexOf('/', end - 1)) {
-        uses.merge(folded(name.substring(0, end)), 1, Integer::sum);
+      for (int end = name.lastIndexOf('/'); end > 0; end = name.lastIndexOf('/', end - 1)) {
+        folders.add(folded(name.substring(0, end)));
       }
     }
     List<MapInput> inputs = new ArrayList<>();
     files.forEach(
         (name, file) -> {
           boolean isShared = uses.getOrDefault(folded(withoutSuffix(name)), 0) > 1;
+          String stem = isShared ? name : withoutSuffix(name);
           inputs.add(
               new MapInput(
-                  file, file.toFile().length(), name, isShared ? name : withoutSuffix(name)));
+                  file,
+                  file.toFile().length(),
+                  name,
+                  stem,
+                  folders.contains(folded(stem)) ? name : stem));
         });
     return inputs;
+  }
+
+  String resultWith(String suffix) {
+    return suffix.isEmpty() ? bareName : stem + suffix;
   }
 
   static String withoutSuffix(String name) {

@@ -111,6 +111,7 @@ final class MapJobs {
   JsonNode await(String id) throws IOException {
     open.add(id);
     while (true) {
+      long releasedBefore = lastReleaseAt;
       JsonNode job = call("/jobs/" + id, it -> it.header("Prefer", "wait=10"));
       if (job.path("outcomeOnly").asBoolean(false)) {
         throw new CallException("The peer has deleted job " + id + ".", 404, "/job-not-found");
@@ -118,7 +119,7 @@ final class MapJobs {
       if (job.hasNonNull("finishedAt")) {
         return job;
       }
-      if (open.lower(id) == null && job.hasNonNull("waitsFor")) {
+      if (releasedBefore == lastReleaseAt && open.lower(id) == null && job.hasNonNull("waitsFor")) {
         progress.noteOnce("The next job waits. " + job.path("waitsFor").asString(""));
       }
       Patience.pause(1); // A busy peer answers without waiting.

@@ -79,16 +79,16 @@ final class MapOutput {
           result.at("/files/0/place").asString("").isEmpty()
               ? List.of(
                   new Output(
-                      input.stem() + suffixOf(result, input),
+                      input.resultWith(suffixOf(result, input)),
                       text(result, "digest"),
                       download(path + "/result")))
-              : filesOf(path, input.stem() + "/");
+              : filesOf(path, input.bareName() + "/");
       for (Output output : outputs) {
         Path draft = journal.newDraft();
         drafts.put(draft, output);
         Download.save(output.bytes(), output.digest(), draft);
       }
-      Map<String, String> saved = install(drafts, input.stem() + "/", written);
+      Map<String, String> saved = install(drafts, input.bareName() + "/", written);
       Disk.sync(folder.resolve(outputs.getFirst().path()).resolveSibling(""));
       return saved;
     } finally {

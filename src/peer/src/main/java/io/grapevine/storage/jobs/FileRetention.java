@@ -222,7 +222,7 @@ final class FileRetention implements Reclaimer, AutoCloseable {
   private void report(List<Eviction> portion, String reason) {
     portion.forEach(it -> evicted.merge(it.state(), 1L, Long::sum));
     boolean isLoss = portion.stream().anyMatch(it -> !FileState.DISPOSABLE.contains(it.state()));
-    LOG.atLevel(isLoss ? Level.WARN : Level.INFO)
+    LOG.atLevel(isLoss ? Level.WARN : Level.DEBUG)
         .log(
             "{} files of {} with {} bytes were deleted, because {}. They belonged to the jobs {}.",
             portion.size(),
