@@ -61,7 +61,7 @@ public record JobView(
     @Nullable String retriedBy,
     @Nullable String parent,
     JobTrees.@Nullable Part part,
-    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> payloadFiles,
+    @JsonInclude(JsonInclude.Include.NON_EMPTY) @Nullable List<String> payloadFiles,
     @Nullable ChildrenView children,
     @Nullable ProgressView progress,
     List<AttemptView> attempts,
