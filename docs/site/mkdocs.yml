@@ -60,6 +60,7 @@ nav:
           - guides/ordering.md
           - guides/queues.md
           - guides/files.md
+          - guides/folders.md
           - guides/splitting.md
           - guides/debugging.md
           - guides/batches.md
