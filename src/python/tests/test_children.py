@@ -171,3 +171,18 @@ def test_children_of_a_direct_call_have_their_own_folders_and_arguments(inline: 
     first = write.job(words := ["a"])
     words.append("b")
     assert [it.read_text() for it in fan_out([first, write.job(words)])] == ["a", "ab"]
+
+
+def test_result_warns_only_of_a_type_whose_children_ran_different_code(
+    client: Client, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    real = _async_client.AsyncJob._state
+    versions = {"cut": {"v1": 8, "v2": 4}, "uniform": {"v1": 1}}
+
+    async def state(job: Any, **request: Any) -> Any:
+        return await real(job, **request) | {"children": {"codeVersions": versions}}
+
+    monkeypatch.setattr(_async_client.AsyncJob, "_state", state)
+    with pytest.warns(RuntimeWarning, match="type cut .*: 8 with v1, 4 with v2") as caught:
+        assert client.submit("mirror", 1).result(PATIENCE) == 1
+    assert not any("uniform" in str(it.message) for it in caught)

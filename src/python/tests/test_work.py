@@ -192,3 +192,8 @@ def test_reload_option_follows_a_helper_shows_a_failure_and_adds_a_task(tmp_path
             assert version_of_job("added", "new") not in (old, mended["codeVersion"])
         worker.process.terminate()
         worker.await_end()
+
+
+def test_log_names_the_configured_command_that_is_left_out(peer: Program) -> None:
+    assert "--grapevine.worker.work-types=" in peer.expect("The work type thumb is configured")
+    assert sum("is configured, but" in line for line in peer.lines) == 1

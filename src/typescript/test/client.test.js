@@ -318,3 +318,23 @@ for (const [size, isLone] of [[10, true], [10, false], [9 << 20, false]]) {
     await assert.rejects(client.submit('mirror', isLone ? file : [file]), /growing.log has changed while it was sent/);
   });
 }
+
+for (const status of [206, 200]) {
+  test(`a cut download continues if its range is answered with ${status}`, async t => {
+    const job = await client.submit('reverse', new Blob(['987654321']));
+    const [real, cuts, statuses] = [fetch, [3, 2], []];
+    t.mock.method(globalThis, 'fetch', async (url, init) => {
+      if (!url.pathname.endsWith('/result')) return real(url, init);
+      const headers = new Headers(init.headers);
+      if (status === 200) headers.delete('Range');
+      const response = await real(url, { ...init, headers });
+      statuses.push(response.status);
+      if (!cuts.length) return response;
+      const part = new Uint8Array(await response.arrayBuffer(), 0, cuts.shift());
+      const body = new ReadableStream({ start: it => it.enqueue(part), pull: it => it.error(new TypeError('cut')) });
+      return new Response(body, response);
+    });
+    assert.equal(await (await job.download()).text(), '123456789');
+    assert.deepEqual(statuses, [200, status, status]);
+  });
+}

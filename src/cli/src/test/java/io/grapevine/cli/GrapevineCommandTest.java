@@ -107,6 +107,18 @@ class GrapevineCommandTest {
   }
 
   @Test
+  void joinRefusesACopyOfTheInvitersDataFolder() throws Exception {
+    Path data = Files.createDirectories(user.folder.resolve("data"));
+    KeyPair copied = KeyFile.loadOrCreate(data.resolve("peer.key"));
+    var ticket = new Invitation.Ticket(Digest.of(new byte[1]), Digest.of(new byte[2]), false);
+    user.input = new Invitation(key, copied.peerId(), List.of(), ticket).toLine();
+
+    assertThat(user.run("serve", "--join")).isOne();
+    assertThat(user.err()).contains(data + " is a copy of the inviting machine's");
+    assertThat(user.starts).isEmpty();
+  }
+
+  @Test
   void joinReadsStdinAndNeedsAnInvitationOnlyTheFirstTime() throws Exception {
     assertThat(user.run("serve", "--join")).isOne();
 

@@ -580,6 +580,30 @@ class FilesTest {
   }
 
   @Test
+  void deadJobNamesTheFilesOfItsPayload() throws Exception {
+    String files = form(file("a", "a.txt", "one"), file("b", "b.txt", "two"));
+
+    assertThat(answer(submit(ADA, "reject", files), 200, "Job").path("payloadFiles"))
+        .hasToString(quoted("['a.txt','b.txt']"));
+    assertThat(run("mirror", files).propertyNames()).doesNotContain("payloadFiles");
+  }
+
+  @Test
+  void progressOfAParentCountsItsFailedChildren() throws Exception {
+    String list = quoted("{'type':'reject','payload':1}\n{'type':'unserved','payload':1}\n");
+    String path =
+        pathOf(
+            answer(submit(ADA, "split", list, TYPE, "text/plain", "Prefer", "wait=0"), 202, "Job"));
+
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(
+            () ->
+                assertThat(get(path, "Prefer", "wait=0").body())
+                    .contains("1 of 2 children have ended, and 1 failed"));
+  }
+
+  @Test
   void progressOfAParentCountsItsLastStep() throws Exception {
     String list = quoted("{'type':'mirror','payload':1}\n{'type':'unserved','last':true}\n");
     String path =
