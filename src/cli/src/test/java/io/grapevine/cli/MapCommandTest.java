@@ -65,7 +65,7 @@ class MapCommandTest {
   @CsvSource({
     "in/talks/b.wav, in, a.txt talks/b.txt",
     "in/A.mp3, in, A.mp3.txt a.wav.txt",
-    "in/a/b, in, a.wav.txt a/b.txt",
+    "in/a/b, in, a.txt a/b.txt",
     "year=1/a.wav, in/a.wav year=1, in/a.txt year=1/a.txt"
   })
   void resultTakesThePathOfItsInput(String other, String inputs, String names) throws IOException {
