@@ -104,6 +104,10 @@ springdoc:
   swagger-ui:
     path: /swagger-ui.html
     enabled: true
+    urls:
+      - {name: API, url: /v3/api-docs}
+      - {name: Work types, url: /v3/api-docs/work-types}
+    urls-primary-name: API
     display-request-duration: true
     try-it-out-enabled: true
     # The values of the enums in answers are listed as x-extensible-enum.

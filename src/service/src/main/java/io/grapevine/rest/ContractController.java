@@ -1,22 +1,24 @@
 package io.grapevine.rest;
 
+import io.grapevine.coordination.KnownWorkTypes;
+import io.grapevine.rest.access.AccessLevel;
+import io.grapevine.rest.access.Requires;
 import io.grapevine.rest.problem.Links;
 import jakarta.annotation.security.PermitAll;
-import org.springdoc.core.configuration.SpringDocConfiguration;
-import org.springdoc.core.properties.SpringDocConfigProperties;
-import org.springdoc.core.providers.ObjectMapperProvider;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
-import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Configuration;
 import org.springframework.http.MediaType;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Serves the contract to Swagger UI and to generators of clients. */
+/** Serves the OpenAPI documents to Swagger UI and to generators of clients. */
 @RestController
 final class ContractController {
+  private final KnownWorkTypes types;
+
+  ContractController(KnownWorkTypes types) {
+    this.types = types;
+  }
 
   /**
    * Serves the contract as JSON, which Swagger UI reads. Examples that point at localhost:8080 get
@@ -37,23 +39,9 @@ final class ContractController {
     return Contract.yaml(Links.to(""));
   }
 
-  /** The beans that springdoc needs to serve Swagger UI while its generator is off. */
-  @Configuration(proxyBeanMethods = false)
-  @ConditionalOnBooleanProperty(name = "springdoc.api-docs.enabled", havingValue = false)
-  static class SwaggerUiConfiguration {
-    @Bean
-    SpringDocConfiguration springDocConfiguration() {
-      return new SpringDocConfiguration();
-    }
-
-    @Bean
-    SpringDocConfigProperties springDocConfigProperties() {
-      return new SpringDocConfigProperties();
-    }
-
-    @Bean
-    ObjectMapperProvider springDocObjectMappers(SpringDocConfigProperties properties) {
-      return new ObjectMapperProvider(properties);
-    }
+  @GetMapping(path = "/v3/api-docs/work-types", produces = MediaType.APPLICATION_JSON_VALUE)
+  @Requires(AccessLevel.READ)
+  JsonNode workTypes() {
+    return WorkTypesDocument.of(types.all(), Contract.json(Links.to("")));
   }
 }

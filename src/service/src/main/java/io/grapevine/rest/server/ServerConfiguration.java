@@ -51,6 +51,14 @@ class ServerConfiguration {
           + " base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
           + " require-trusted-types-for 'script'; trusted-types 'none'";
 
+  /**
+   * Swagger UI holds a key and shows what workers have written. It does not support Trusted Types.
+   */
+  private static final String SWAGGER_UI_POLICY =
+      "default-src 'self'; img-src 'self' data: blob:; media-src 'self' blob:; style-src 'self'"
+          + " 'unsafe-inline'; object-src 'none'; base-uri 'none'; form-action 'none';"
+          + " frame-ancestors 'none'";
+
   /** Runs first, also on error dispatches, so that every generated link has the proxy's prefix. */
   @Bean
   FilterRegistrationBean<ForwardedPrefixFilter> forwardedPrefixFilter() {
@@ -182,17 +190,26 @@ class ServerConfiguration {
 
   @Bean
   FilterRegistrationBean<Filter> pagePolicy() {
+    return policy(POLICY, "/", "/index.html", "/page/*");
+  }
+
+  @Bean
+  FilterRegistrationBean<Filter> swaggerUiPolicy() {
+    return policy(SWAGGER_UI_POLICY, "/swagger-ui/*");
+  }
+
+  private static FilterRegistrationBean<Filter> policy(String policy, String... paths) {
     var registration =
         new FilterRegistrationBean<Filter>(
             (request, response, chain) -> {
               HttpServletResponse answer = (HttpServletResponse) response;
-              answer.setHeader("Content-Security-Policy", POLICY);
+              answer.setHeader("Content-Security-Policy", policy);
               answer.setHeader("X-Content-Type-Options", "nosniff");
               answer.setHeader("Referrer-Policy", "no-referrer");
               answer.setHeader("Cache-Control", "no-cache");
               chain.doFilter(request, response);
             });
-    registration.addUrlPatterns("/", "/index.html", "/page/*");
+    registration.addUrlPatterns(paths);
     return registration;
   }
 

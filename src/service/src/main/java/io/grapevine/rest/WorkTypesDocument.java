@@ -1,0 +1,167 @@
+package io.grapevine.rest;
+
+import io.grapevine.coordination.WorkTypeDescription;
+import io.grapevine.job.Content;
+import io.grapevine.job.WorkType;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.springframework.http.MediaType;
+import org.springframework.util.StringUtils;
+import tools.jackson.core.JsonPointer;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Makes the OpenAPI document in which each work type is an operation. Each is the contract's {@code
+ * submitRawJob} for one queue, with the type's own payload. Whatever a worker has written passes
+ * through {@link SafeSchema}.
+ */
+final class WorkTypesDocument {
+  private static final String SUBMIT = "/api/v1/queues/{type}/jobs";
+  private static final List<String> READS =
+      List.of("/api/v1/jobs/{id}", "/api/v1/jobs/{id}/result", "/api/v1/jobs/{id}/files/{digest}");
+  private static final Set<String> OPTIONS = Set.of("Prefer", "Idempotency-Key", "attemptTimeout");
+
+  private final JsonNode contract;
+  private final ObjectNode document = JsonMapper.shared().createObjectNode();
+  private final Set<String> operationIds = new HashSet<>();
+
+  private WorkTypesDocument(JsonNode contract) {
+    this.contract = contract;
+  }
+
+  static JsonNode of(List<WorkTypeDescription> types, JsonNode contract) {
+    return new WorkTypesDocument(contract).build(types);
+  }
+
+  private JsonNode build(List<WorkTypeDescription> types) {
+    document.set("openapi", contract.get("openapi"));
+    document
+        .putObject("info")
+        .put("title", "Work types")
+        .put(
+            "description",
+            "The work that the machines of this network offer now. Submit a job, and fetch its"
+                + " result with the id in the answer.")
+        .set("version", contract.at("/info/version"));
+    document.set("servers", contract.get("servers"));
+    ObjectNode paths = document.putObject("paths");
+    types.forEach(
+        type ->
+            paths
+                .putObject(SUBMIT.replace("{type}", type.type().name()))
+                .set("post", operationOf(type)));
+    READS.forEach(
+        path -> paths.putObject(path).set("get", contract.path("paths").path(path).get("get")));
+    document
+        .putObject("components")
+        .set("securitySchemes", contract.at("/components/securitySchemes"));
+    addComponentsOf(paths);
+    return document;
+  }
+
+  private void addComponentsOf(JsonNode node) {
+    for (String reference : node.findValuesAsString("$ref")) {
+      JsonPointer place = JsonPointer.compile(reference.substring(1));
+      if (document.at(place).isMissingNode()) {
+        document
+            .withObject(place.head())
+            .set(place.last().getMatchingProperty(), contract.at(place));
+        addComponentsOf(contract.at(place));
+      }
+    }
+  }
+
+  private ObjectNode operationOf(WorkTypeDescription type) {
+    JsonNode general = contract.path("paths").path(SUBMIT).path("post");
+    ObjectNode schema = SafeSchema.of(type.payloadSchema());
+    ObjectNode operation = document.objectNode().put("operationId", operationIdOf(type.type()));
+    operation.putArray("tags").add("work");
+    operation
+        .put("summary", type.type().name())
+        .put("description", SafeSchema.plainText(type.description()));
+    operation.set("security", general.get("security"));
+    operation
+        .putArray("parameters")
+        .addAll(
+            general
+                .path("parameters")
+                .valueStream()
+                .filter(it -> OPTIONS.contains(Contract.resolve(it).path("name").asString()))
+                .toList());
+    ObjectNode body = operation.putObject("requestBody").put("required", true);
+    if (!hasFiles(schema)) {
+      ObjectNode json =
+          body.withObjectProperty("content").putObject(Content.JSON).set("schema", schema);
+      exampleOf(type).ifPresent(it -> json.set("example", it));
+    }
+    if (hasFiles(schema)) {
+      addForm(body, schema);
+    } else if (!schema.has("type") && !schema.has("anyOf")) {
+      addForm(body, SafeSchema.file());
+    }
+    return operation.set("responses", general.get("responses"));
+  }
+
+  /** For example, {@code web-scrape} becomes {@code submitWebScrape}. */
+  private String operationIdOf(WorkType type) {
+    String plain =
+        Stream.of(type.name().split("[.-]", -1))
+            .map(StringUtils::capitalize)
+            .collect(Collectors.joining("", "submit", ""));
+    String id = plain;
+    for (int number = 2; !operationIds.add(id.toLowerCase(Locale.ROOT)); number++) {
+      id = plain + number;
+    }
+    return id;
+  }
+
+  /** Swagger UI would resolve a member such as {@code $ref} even within an example. */
+  private static Optional<JsonNode> exampleOf(WorkTypeDescription type) {
+    return Optional.ofNullable(type.example())
+        .map(JsonMapper.shared()::readTree)
+        .filter(it -> Stream.of("\"$", "\"__", "\"allOf\"").noneMatch(it.toString()::contains));
+  }
+
+  /** A payload that is only a file or a list of files becomes the field {@code file}. */
+  private void addForm(ObjectNode body, ObjectNode payload) {
+    ObjectNode schema = payload;
+    if (!payload.has("properties")) {
+      schema = document.objectNode().put("type", "object");
+      schema.putObject("properties").set("file", payload);
+      schema.putArray("required").add("file");
+    }
+    ObjectNode form =
+        body.withObjectProperty("content")
+            .putObject(MediaType.MULTIPART_FORM_DATA_VALUE)
+            .set("schema", schema);
+    for (Map.Entry<String, JsonNode> field : schema.path("properties").properties()) {
+      ObjectNode value = (ObjectNode) field.getValue();
+      if (!hasFiles(value)) {
+        if (value.has("items")) {
+          // Swagger UI would otherwise join the elements with commas.
+          form.withObjectProperty("encoding")
+              .putObject(field.getKey())
+              .put("style", "form")
+              .put("explode", true);
+        }
+      } else if (!SafeSchema.isFile(value) && !SafeSchema.isFile(value.path("items"))) {
+        body.put(
+            "description",
+            "This payload has files within nested values, which these fields cannot send. Use a"
+                + " client, or the flat form of submitRawJob.");
+      }
+    }
+  }
+
+  private static boolean hasFiles(JsonNode schema) {
+    return SafeSchema.isFile(schema) || schema.valueStream().anyMatch(WorkTypesDocument::hasFiles);
+  }
+}

@@ -1,0 +1,59 @@
+// A plugin of Swagger UI for the document of the work types. SwaggerUiConfiguration appends it to the page's script.
+
+/** That document needs a key, so it is fetched again after Authorize. */
+window.workTypesPlugin = system => {
+  const isWorkTypes = url => new URL(url, location.href).href === new URL('../v3/api-docs/work-types', location.href).href;
+
+  /** Swagger UI has no Authorize button without a document. */
+  const standIn = description => ({
+    openapi: '3.1.0',
+    info: { title: 'Work types', version: '1', description },
+    paths: {},
+    components: { securitySchemes: { key: { type: 'http', scheme: 'bearer' } } },
+  });
+
+  let latest = 0;
+  async function load(url) {
+    const number = ++latest;
+    const key = system.authSelectors.authorized()?.getIn(['key', 'value']);
+    const answer = await fetch(url, { headers: key ? { Authorization: `Bearer ${key}` } : {} }).catch(() => null);
+    const advice = [401, 403].includes(answer?.status)
+      ? 'To see the work types, press Authorize, and enter a key that has the right to read.'
+      : 'The peer has not listed its work types. Check that it runs, and reload this page.';
+    const text = answer?.ok ? await answer.text() : JSON.stringify(standIn(advice));
+    if (number === latest && isWorkTypes(system.specSelectors.url())) {
+      system.specActions.updateLoadingStatus('success');
+      system.specActions.updateSpec(text);
+    }
+  }
+
+  const download = usual => url => (url && isWorkTypes(url) ? void load(url) : usual(url));
+  const reloading = usual => payload => {
+    usual(payload);
+    if (isWorkTypes(system.specSelectors.url())) {
+      load(system.specSelectors.url());
+    }
+  };
+  // Swagger UI would forget the key when another document is chosen, but both are of this peer.
+  const restoreAuthorization = () => () => {};
+  return {
+    statePlugins: {
+      spec: { wrapActions: { download } },
+      auth: { wrapActions: { authorize: reloading, logout: reloading, restoreAuthorization } },
+    },
+  };
+};
+
+/** Swagger UI sends a field that was left empty as an empty text, which would replace its default. */
+window.withoutEmptyFields = request => {
+  if (request.body instanceof FormData) {
+    const filled = [...request.body].filter(([, value]) => value !== '');
+    for (const name of new Set(request.body.keys())) {
+      request.body.delete(name);
+    }
+    for (const [name, value] of filled) {
+      request.body.append(name, value);
+    }
+  }
+  return request;
+};
