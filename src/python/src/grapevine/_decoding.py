@@ -130,7 +130,10 @@ class Decoder:
         options = list({id(it): it for it in self._alternatives(schemas)}.values())
         formats = {it.get("format") for it in options}
         if isinstance(value, Field):
-            value = _value_of(value, {it.get("type") for it in options})
+            texts, value = value.values, _value_of(value, {it.get("type") for it in options})
+            elements = self._alternatives(_items(options, 0))
+            if value is texts and any(it.get("type") == "object" for it in elements):
+                value = [_value_of(Field([it]), {"object"}) for it in texts]
         if isinstance(value, Upload):
             files.add(value.file)
             wants_bytes, wants_path = "binary" in formats, bool(formats & _PATHS)

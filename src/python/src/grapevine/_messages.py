@@ -33,6 +33,9 @@ class Description:
     schema: str
     concurrency: int
     keep_slot: bool
+    defaults: dict[str, object]
+    """The options that a requester applies to its own tasks, as the REST API writes them."""
+    other_options: list[str]
 
 
 @dataclass

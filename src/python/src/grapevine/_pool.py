@@ -279,7 +279,7 @@ class Pools:
         if self.tasks and not may_change and layout(slot.ready.tasks) != layout(self.tasks):
             slot.kill()
             raise TasksChanged(
-                "The names, parameters or concurrency of the tasks have changed, which needs a restart."
+                "The names, parameters or options of the tasks have changed, which needs a restart."
             )
         return slot
 
@@ -309,13 +309,19 @@ def path_of(task: Description) -> str:
 
 
 def layout(tasks: dict[str, Description]) -> dict[str, Any]:
-    """What the peer has told others of the tasks. Defaults are left out, since an import may compute them."""
+    """What the peer knows of the tasks. Default values are left out, since an import may compute them."""
 
     def without_prose(members: dict[str, Any]) -> dict[str, Any]:
         return {key: it for key, it in members.items() if key not in ("default", "description")}
 
     return {
-        name: (it.concurrency, json.loads(it.schema, object_hook=without_prose)) for name, it in tasks.items()
+        name: (
+            it.concurrency,
+            it.defaults,
+            it.other_options,
+            json.loads(it.schema, object_hook=without_prose),
+        )
+        for name, it in tasks.items()
     }
 
 

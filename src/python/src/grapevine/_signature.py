@@ -18,7 +18,7 @@ from typing import Any, Optional, get_type_hints
 from pydantic import PydanticUserError, TypeAdapter
 
 from grapevine._content import encode, encode_arguments, is_open_file
-from grapevine._decoding import Decoder, as_upload, parse
+from grapevine._decoding import Decoder, Field, Upload, as_upload, parse
 from grapevine._errors import Mismatch
 from grapevine._forms import ARGUMENTS, BINARY, JSON, PIPED, Body, Layout
 
@@ -151,6 +151,8 @@ class Signature:
         if first and first.is_untyped and payload.name and payload.essence != JSON:
             return self._decode({self._first: as_upload(payload, layout)}, is_json=False)
         value: Any = parse(payload, layout) if payload.size() else None
+        if first and (files := self._only_files(value)):
+            return self._decode({self._first: files}, is_json=False)
         if payload.media_type.endswith(PIPED):
             if first and first.is_file and is_json:
                 value, is_json = as_upload(payload, layout), False
@@ -180,6 +182,16 @@ class Signature:
             if self._is_single or not isinstance(value, dict):
                 raise
         return self._decode(value, is_json)  # This names the arguments that are unknown or missing.
+
+    def _only_files(self, form: Any) -> Field | None:
+        """The files of a form that has nothing else go to the first parameter, unless they name another."""
+        if not isinstance(form, dict) or len(form) != 1:
+            return None
+        ((name, field),) = form.items()
+        first = self._decoders[self._first]
+        fits = first.may_be_file or first.is_untyped or first.schema.get("type") == "array"
+        are_files = isinstance(field, Field) and all(isinstance(it, Upload) for it in field.values)
+        return field if fits and are_files and name not in self._decoders and not self._others else None
 
     def _looks_named(self, value: Any) -> bool:
         if not isinstance(value, dict):

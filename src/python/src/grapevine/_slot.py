@@ -23,6 +23,7 @@ from typing import Any
 from grapevine._forms import Body
 from grapevine._loading import load
 from grapevine._messages import LENGTH, Call, Description, Failure, Progress, Ready, frame
+from grapevine._options import as_members
 from grapevine._paths import add_suffixes, link_open_files, write_result
 from grapevine._running import failure_of, hooks, job, run, trace_of
 from grapevine._tasks import Task, declared
@@ -111,7 +112,13 @@ class Slot:
 def describe(task: Task[..., Any, Any]) -> Description:
     summary = " ".join((inspect.getdoc(task.function) or "A Python task.").split("\n\n")[0].split())
     schema = json.dumps(task._signature().schema())
-    return Description(task.name, summary, schema, task.concurrency or 0, task.keep_slot)
+    options = {name: it for name, it in task._options.items() if it is not None}
+    defaults = as_members(
+        {it: options.pop(it, None) for it in ("attempt_timeout", "max_attempts", "backoff")}
+    )
+    return Description(
+        task.name, summary, schema, task.concurrency or 0, task.keep_slot, defaults, sorted(options)
+    )
 
 
 def end_fork(error: BaseException | None) -> None:

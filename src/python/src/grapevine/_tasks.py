@@ -165,6 +165,8 @@ def task(
     All tasks of a worker share its slots, each of which is a process. With `concurrency`, a task has so many
     slots of its own instead. A slot is replaced after any exception but `BadInput`, unless `keep_slot` is
     set, as for a model that takes long to load. The other options go with each job that `submit` makes.
+    A job that is submitted by name gets only `attempt_timeout`, `max_attempts` and `backoff`, and only from
+    a requester that runs this task itself.
 
     By default a job has three attempts of ten minutes. A timeout raises `KeyboardInterrupt` in the function.
     """

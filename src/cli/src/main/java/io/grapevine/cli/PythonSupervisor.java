@@ -2,19 +2,29 @@ package io.grapevine.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+import io.grapevine.job.BackoffPolicy;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobOptionsBuilder;
+import io.grapevine.job.data.DurationText;
 import io.grapevine.os.TaskEnvironment;
+import io.grapevine.work.DeclaredOptions;
 import io.grapevine.work.PythonTasks;
 import io.grapevine.work.RunningCode;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ExitCode;
 import sun.misc.Signal;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -48,8 +58,12 @@ final class PythonSupervisor {
       return "http://127.0.0.1:" + port + task.path();
     }
 
-    PythonTasks forPeer() {
-      return new PythonTasks(tasks.stream().map(this::urlOf).collect(Collectors.toSet()));
+    PythonTasks forPeer() throws IOException {
+      Map<String, DeclaredOptions> options = new HashMap<>();
+      for (Task task : tasks) {
+        options.put(task.name(), task.declared());
+      }
+      return new PythonTasks(tasks.stream().map(this::urlOf).collect(Collectors.toSet()), options);
     }
   }
 
@@ -71,7 +85,40 @@ final class PythonSupervisor {
   /**
    * A task. Its concurrency is 0 if it uses the shared slots, and its path is that of its slots.
    */
-  record Task(String name, String path, String description, String schema, int concurrency) {}
+  record Task(
+      String name,
+      String path,
+      String description,
+      String schema,
+      int concurrency,
+      JsonNode defaults,
+      @JsonProperty("other_options") List<String> otherOptions) {
+    DeclaredOptions declared() throws IOException {
+      try {
+        JobOptionsBuilder options = JobOptions.builder();
+        defaults.optional("maxAttempts").ifPresent(it -> options.maxAttempts(it.asInt()));
+        defaults.optional("attemptTimeout").ifPresent(it -> options.attemptTimeout(duration(it)));
+        defaults
+            .optional("backoff")
+            .ifPresent(
+                it ->
+                    options.backoff(
+                        BackoffPolicy.of(
+                            duration(it.path("initial")),
+                            it.hasNonNull("max") ? duration(it.get("max")) : null)));
+        return new DeclaredOptions(options.build(), otherOptions);
+      } catch (RuntimeException wrong) {
+        throw new IOException(
+            "The task %s has a wrong option among %s: %s. Write durations as 30s or 2h."
+                .formatted(name, defaults, wrong.getMessage()),
+            wrong);
+      }
+    }
+
+    private static Duration duration(JsonNode text) {
+      return DurationText.parse(text.asString());
+    }
+  }
 
   private PythonSupervisor() {}
 

@@ -18,7 +18,6 @@ import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.limits.BoundedMap;
-import io.grapevine.limits.Comparables;
 import io.grapevine.limits.HeapBudget;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
@@ -283,12 +282,7 @@ public final class ChildList {
             .delivery(Objects.requireNonNullElse(entry.delivery(), Delivery.AT_LEAST_ONCE));
     if (entry.backoff() != null) {
       Duration initial = DurationText.parse(entry.backoff().initial());
-      options.backoff(
-          new BackoffPolicy(
-              initial,
-              Objects.requireNonNullElse(
-                  duration(entry.backoff().max()),
-                  Comparables.max(initial, BackoffPolicy.MAX_DEFAULT))));
+      options.backoff(BackoffPolicy.of(initial, duration(entry.backoff().max())));
     }
     if (entry.requirements() != null) {
       options.requirements(

@@ -26,6 +26,8 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 import tools.jackson.core.TokenStreamContext;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Brings the files of a value and their places in its JSON together. */
 public final class FilePlaces {
@@ -151,5 +153,24 @@ public final class FilePlaces {
     return innermost.inArray()
         ? containers.element() + "/" + innermost.getCurrentIndex()
         : containers.element() + FileEntry.placeOf(innermost.currentName());
+  }
+
+  /**
+   * Turns a plain form with nothing but one file into that file, whatever its field is called. Any
+   * other content is returned as it is.
+   */
+  public static Content unwrapLoneFile(Content content) {
+    if (!content.mediaType().equals(Content.FIELDS) || content.bytes().isLarge()) {
+      return content;
+    }
+    List<FileEntry> files = content.files().stream().limit(2).toList();
+    if (files.size() != 1) {
+      return content;
+    }
+    JsonNode fields = JsonMapper.shared().readTree(content.bytes().stream());
+    FileEntry file = files.getFirst();
+    return fields.size() == 1 && fields.valueStream().allMatch(JsonNode::isNull)
+        ? Content.ofFile(file.name(), file.mediaType(), file.blob())
+        : content;
   }
 }

@@ -1,6 +1,7 @@
 package io.grapevine.coordination;
 
 import io.grapevine.job.Content;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Requirements;
 import java.util.List;
@@ -33,5 +34,10 @@ public interface WorkCatalog {
   /** The group of a batch's item, of which only a few run at once; empty if it has none. */
   default String group(WorkType type, Content item) {
     return "";
+  }
+
+  /** The options that this peer's own handler of a type declares as the defaults of its jobs. */
+  default JobOptions defaults(WorkType type) {
+    return JobOptions.DEFAULTS;
   }
 }

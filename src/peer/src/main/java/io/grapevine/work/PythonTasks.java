@@ -1,5 +1,6 @@
 package io.grapevine.work;
 
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -7,7 +8,8 @@ import java.util.Set;
  * endpoints. This has what no setting may claim of an endpoint.
  *
  * @param urls the URLs at which the tasks accept jobs
+ * @param options what each task declares, by its name
  */
-public record PythonTasks(Set<String> urls) {
-  public static final PythonTasks NONE = new PythonTasks(Set.of());
+public record PythonTasks(Set<String> urls, Map<String, DeclaredOptions> options) {
+  public static final PythonTasks NONE = new PythonTasks(Set.of(), Map.of());
 }

@@ -64,6 +64,11 @@ public interface WorkHandler {
     return true;
   }
 
+  /** The options that this handler declares for its jobs. */
+  default DeclaredOptions options() {
+    return DeclaredOptions.NONE;
+  }
+
   /**
    * Whether a run may leave thread-local state behind, such as a login. Each run then gets a new
    * thread, which costs more than a very short job does.

@@ -1,7 +1,10 @@
 package io.grapevine.job;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.grapevine.limits.Comparables;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The delays that a client wants between the attempts of its job: exponential backoff with jitter.
@@ -40,5 +43,12 @@ public record BackoffPolicy(Duration initial, Duration max) {
       delay = delay.multipliedBy(2);
     }
     return Comparables.min(delay.plus(delay.dividedBy(1_000).multipliedBy(jitter)), max);
+  }
+
+  /** Without a maximum, the pauses grow to {@link #MAX_DEFAULT}, unless the first is longer. */
+  public static BackoffPolicy of(Duration initial, @Nullable Duration max) {
+    return new BackoffPolicy(
+        initial,
+        requireNonNullElse(max, initial.compareTo(MAX_DEFAULT) > 0 ? initial : MAX_DEFAULT));
   }
 }

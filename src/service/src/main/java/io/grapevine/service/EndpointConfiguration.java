@@ -5,6 +5,7 @@ import io.grapevine.service.settings.HttpProperties;
 import io.grapevine.service.settings.ProcessProperties;
 import io.grapevine.starter.HandlerSource;
 import io.grapevine.starter.settings.StartupException;
+import io.grapevine.work.DeclaredOptions;
 import io.grapevine.work.PythonTasks;
 import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.command.CommandHandler;
@@ -41,16 +42,18 @@ class EndpointConfiguration {
   @Bean
   HandlerSource grapevineEndpoints(
       HttpProperties http, BoundedHttpClient client, Optional<PythonTasks> python) {
+    PythonTasks tasks = python.orElse(PythonTasks.NONE);
     Map<URI, EndpointSlots> slots = new HashMap<>();
     return () ->
         http.endpoints().entrySet().stream()
-            .map(one -> endpoint(one.getKey(), one.getValue(), python.orElse(PythonTasks.NONE)))
+            .map(one -> endpoint(one.getKey(), one.getValue(), tasks))
             .map(
                 it ->
                     new HttpForwardHandler(
                         it,
                         client,
-                        slots.computeIfAbsent(it.url().uri(), _ -> new EndpointSlots(it, client))))
+                        slots.computeIfAbsent(it.url().uri(), _ -> new EndpointSlots(it, client)),
+                        tasks.options().getOrDefault(it.type().name(), DeclaredOptions.NONE)))
             .toList();
   }
 

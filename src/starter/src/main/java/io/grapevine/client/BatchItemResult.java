@@ -1,6 +1,7 @@
 package io.grapevine.client;
 
 import java.util.Optional;
+import org.springframework.core.ParameterizedTypeReference;
 
 /** How one item of a batch has ended. */
 public interface BatchItemResult {
@@ -15,5 +16,10 @@ public interface BatchItemResult {
    *
    * @throws IllegalStateException if the item has no result in JSON
    */
-  <T> T as(Class<T> type);
+  default <T> T as(Class<T> type) {
+    return as(ParameterizedTypeReference.<T>forType(type));
+  }
+
+  /** Like {@link #as(Class)}, for a generic type. */
+  <T> T as(ParameterizedTypeReference<T> type);
 }

@@ -2,6 +2,7 @@ package io.grapevine.client;
 
 import java.io.InputStream;
 import java.nio.file.Path;
+import org.springframework.core.ParameterizedTypeReference;
 
 /** The result of a job. A large result stays in the store until it is read. */
 public interface JobResult {
@@ -16,7 +17,15 @@ public interface JobResult {
    *
    * @throws tools.jackson.core.JacksonException if the result is not JSON or does not fit the type
    */
-  <T> T as(Class<T> type);
+  default <T> T as(Class<T> type) {
+    return as(ParameterizedTypeReference.<T>forType(type));
+  }
+
+  /**
+   * Like {@link #as(Class)}, for a generic type: {@code as(new
+   * ParameterizedTypeReference<List<Page>>() {})}.
+   */
+  <T> T as(ParameterizedTypeReference<T> type);
 
   /**
    * Like {@link #as(Class)}, but saves the files side by side in a new folder within this one.
@@ -24,7 +33,12 @@ public interface JobResult {
    *
    * @throws java.io.UncheckedIOException if a file cannot be saved
    */
-  <T> T as(Class<T> type, Path folder);
+  default <T> T as(Class<T> type, Path folder) {
+    return as(ParameterizedTypeReference.<T>forType(type), folder);
+  }
+
+  /** Like {@link #as(Class, Path)}, for a generic type. */
+  <T> T as(ParameterizedTypeReference<T> type, Path folder);
 
   /** Returns a copy of the bytes. Use {@link #stream} for a result of more than 32 MiB. */
   byte[] bytes();

@@ -31,6 +31,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.springframework.core.ParameterizedTypeReference;
+import org.springframework.core.ResolvableType;
 
 /** Translates between the peer's types, which may change, and those of the stable API. */
 final class ClientViews {
@@ -119,18 +121,18 @@ final class ClientViews {
     }
 
     @Override
-    public <T> T as(Class<T> type) {
+    public <T> T as(ParameterizedTypeReference<T> type) {
       return payloads.readValue(
           content,
-          payloads.json().constructType(type),
+          payloads.json().constructType(type.getType()),
           files -> FileLayout.save(files, usualFolder()));
     }
 
     @Override
-    public <T> T as(Class<T> type, Path folder) {
+    public <T> T as(ParameterizedTypeReference<T> type, Path folder) {
       return payloads.readValue(
           content,
-          payloads.json().constructType(type),
+          payloads.json().constructType(type.getType()),
           files -> FileLayout.save(files, Files.createDirectories(folder)));
     }
 
@@ -162,9 +164,11 @@ final class ClientViews {
     }
 
     @Override
-    public <T> T as(Class<T> type) {
+    public <T> T as(ParameterizedTypeReference<T> type) {
       JobResult found = child.failure() == null ? result.get() : null;
-      if (found == null || !(PathModule.isFile(type) || Content.isJson(found.mediaType()))) {
+      if (found == null
+          || !(PathModule.isFile(ResolvableType.forType(type).toClass())
+              || Content.isJson(found.mediaType()))) {
         throw new IllegalStateException(
             "Item %s has no JSON result. %s".formatted(index(), failure().orElse("")));
       }

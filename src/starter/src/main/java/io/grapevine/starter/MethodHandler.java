@@ -21,9 +21,9 @@ import io.grapevine.job.FileEntry;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.OptionRules;
 import io.grapevine.job.WorkType;
-import io.grapevine.limits.Comparables;
 import io.grapevine.starter.settings.JobProperties;
 import io.grapevine.starter.settings.StartupException;
+import io.grapevine.work.DeclaredOptions;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkHandler;
@@ -113,10 +113,7 @@ final class MethodHandler implements WorkHandler {
     this.defaults =
         JobOptions.builder()
             .maxAttempts(declared.maxAttempts() == 0 ? null : declared.maxAttempts())
-            .backoff(
-                pause == null
-                    ? null
-                    : new BackoffPolicy(pause, Comparables.max(pause, BackoffPolicy.MAX_DEFAULT)))
+            .backoff(pause == null ? null : BackoffPolicy.of(pause, null))
             .attemptTimeout(duration(resolve(beans, declared.attemptTimeout())))
             .build();
     int maxAttempts = beans.getBean(JobProperties.class).maxAttempts();
@@ -232,9 +229,9 @@ final class MethodHandler implements WorkHandler {
     return payloadType;
   }
 
-  /** The options that the annotation sets. */
-  JobOptions defaults() {
-    return defaults;
+  @Override
+  public DeclaredOptions options() {
+    return new DeclaredOptions(defaults, List.of());
   }
 
   @Override

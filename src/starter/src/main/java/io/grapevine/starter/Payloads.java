@@ -1,16 +1,23 @@
 package io.grapevine.starter;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.grapevine.coordination.FilePlaces;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
+import io.grapevine.job.data.JsonText;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.math.BigDecimal;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -21,7 +28,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.Assert;
@@ -43,6 +52,7 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.jsonFormatVisitors.JsonFormatVisitorWrapper;
 import tools.jackson.databind.jsonFormatVisitors.JsonObjectFormatVisitor;
 import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.util.RawValue;
 
 /**
  * Writes and reads the JSON of payloads and results, with a copy of the application's mapper. That
@@ -65,6 +75,14 @@ final class Payloads {
           "integer",
           Double.class,
           "number",
+          Float.class,
+          "number",
+          UUID.class,
+          "string",
+          Instant.class,
+          "string",
+          LocalDate.class,
+          "string",
           BigDecimal.class,
           "number");
 
@@ -249,23 +267,57 @@ final class Payloads {
     Content value =
         wantsFile && content.files().isEmpty() && !content.isJson()
             ? Content.ofFile(FileEntry.NAMELESS, content.mediaType(), content.body())
-            : content;
+            : wantsFile ? FilePlaces.unwrapLoneFile(content) : content;
     Set<String> paths = new HashSet<>();
     ObjectReader reader = reader(type, paths::contains);
-    if (value.mediaType().equals(Content.FIELDS)) {
-      reader = reader.with(DeserializationFeature.ACCEPT_SINGLE_VALUE_AS_ARRAY);
-    }
+    Function<InputStream, T> read =
+        value.mediaType().equals(Content.FIELDS)
+            ? in ->
+                reader
+                    .with(DeserializationFeature.ACCEPT_SINGLE_VALUE_AS_ARRAY)
+                    .readValue(fitFields(json.readTree(in), type).toString())
+            : reader::readValue;
     if (value.files().isEmpty() || (value.files().isLone() && !wantsFile)) {
-      return reader.readValue(value.bytes().stream());
+      return read.apply(value.bytes().stream());
     }
     try {
       ByteArrayOutputStream withPaths = new ByteArrayOutputStream();
       paths.addAll(FilePlaces.save(value, files, withPaths));
-      return reader.readValue(withPaths.toByteArray());
+      return read.apply(new ByteArrayInputStream(withPaths.toByteArray()));
     } catch (IOException failed) {
       throw new UncheckedIOException(
           "The files of a value cannot be saved: " + failed.getMessage(), failed);
     }
+  }
+
+  /**
+   * A form has only named texts and files. So a list is its only field, and an object within the
+   * payload is a text with JSON.
+   */
+  private JsonNode fitFields(JsonNode fields, JavaType type) {
+    JsonNode schema = describe(type, Set.of());
+    if (schema.has("items") && fields.size() == 1) {
+      return fitField(fields.iterator().next(), schema);
+    }
+    ObjectNode fitted = json.createObjectNode();
+    fields.forEachEntry(
+        (name, field) -> fitted.set(name, fitField(field, schema.path("properties").path(name))));
+    return fitted;
+  }
+
+  private JsonNode fitField(JsonNode field, JsonNode schema) {
+    if (field.isArray()) {
+      return json.createArrayNode()
+          .addAll(field.valueStream().map(it -> fitField(it, schema)).toList());
+    }
+    boolean wantsObjects =
+        schema.optional("items").orElse(schema).path("type").asString("").equals("object");
+    String text = field.stringValueOpt().orElse("");
+    return wantsObjects
+            && text.matches("(?s)\\s*[\\[{].*")
+            && JsonText.isValue(text.getBytes(UTF_8))
+        ? json.getNodeFactory().rawValueNode(new RawValue(text))
+        : field;
   }
 
   private ObjectReader reader(JavaType type, Predicate<String> isCopy) {
@@ -329,7 +381,17 @@ final class Payloads {
       schema.put("type", "string").put("format", "binary");
     } else if (SCALARS.containsKey(raw)) {
       schema.put("type", SCALARS.get(raw));
-    } else if (type.isCollectionLikeType()) {
+      if (raw == Long.class) {
+        schema.put("format", "int64");
+      }
+    } else if (type.isMapLikeType()) {
+      schema
+          .put("type", "object")
+          .set("additionalProperties", describe(type.getContentType(), path));
+    } else if (type.isReferenceType()) {
+      return describe(type.getContentType(), enclosing);
+    } else if (type.isCollectionLikeType()
+        || (type.isArrayType() && raw != byte[].class && raw != char[].class)) {
       schema.put("type", "array").set("items", describe(type.getContentType(), path));
     } else {
       for (BeanProperty member : members(type)) {

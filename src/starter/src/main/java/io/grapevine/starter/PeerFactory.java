@@ -139,6 +139,10 @@ final class PeerFactory {
     if (isRequester()) {
       roles.add(Role.REQUESTER);
     }
+    enabledTypes()
+        .forEach(
+            it ->
+                OptionWarnings.log(catalog.handler(it.type()).orElseThrow(), isRequester(), jobs));
     membership.useOutsideAddresses(
         network.outsideAddresses().isEmpty() ? network.announce() : network.outsideAddresses());
     List<Multiaddr> bootstrap =

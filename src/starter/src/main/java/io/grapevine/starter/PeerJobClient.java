@@ -171,10 +171,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   private JobOptions defaults(WorkType type) {
     JobProperties limits = parts.get().limits();
-    JobOptions declared =
-        parts.get().handlers().handler(type).orElse(null) instanceof MethodHandler method
-            ? method.defaults()
-            : JobOptions.DEFAULTS;
+    JobOptions declared = parts.get().handlers().defaults(type);
     Duration longest = Comparables.min(BackoffPolicy.MAX_DEFAULT, limits.maxTimeout());
     BackoffPolicy usual = new BackoffPolicy(Comparables.min(FIRST_DELAY, longest), longest);
     return declared.toBuilder()

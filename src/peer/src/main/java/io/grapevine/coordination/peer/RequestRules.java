@@ -252,22 +252,29 @@ final class RequestRules {
     return job.client().equals(successor.client()) && job.parent() == null;
   }
 
-  /** Fills in the defaults of the request's queue, within the limits of this peer. */
+  /** Fills in the defaults of this peer's own handler and then of the queue, within its limits. */
   JobRequest withDefaults(JobRequest request, Queues.Defaults queue) {
-    if (queue.equals(Queues.Defaults.NONE)) {
+    JobOptions wanted =
+        OptionRules.withDefaults(
+            catalog.defaults(request.type()),
+            JobOptions.builder()
+                .attemptTimeout(queue.attemptTimeout())
+                .maxAttempts(queue.maxAttempts())
+                .backoff(queue.backoff())
+                .build());
+    if (wanted.equals(JobOptions.DEFAULTS)) {
       return request;
     }
     JobOptions defaults =
-        JobOptions.builder()
+        wanted.toBuilder()
             .attemptTimeout(
-                queue.attemptTimeout() == null
+                wanted.attemptTimeout() == null
                     ? null
-                    : min(queue.attemptTimeout(), config.maxTimeout()))
+                    : min(wanted.attemptTimeout(), config.maxTimeout()))
             .maxAttempts(
-                queue.maxAttempts() == null
+                wanted.maxAttempts() == null
                     ? null
-                    : Math.min(queue.maxAttempts(), config.maxAttempts()))
-            .backoff(queue.backoff())
+                    : Math.min(wanted.maxAttempts(), config.maxAttempts()))
             .build();
     return request.withOptions(OptionRules.withDefaults(request.completed().options(), defaults));
   }

@@ -6,8 +6,10 @@ import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.job.Content;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Requirements;
+import io.grapevine.work.DeclaredOptions;
 import io.grapevine.work.PayloadInspector;
 import io.grapevine.work.WorkHandler;
 import java.util.Collection;
@@ -113,6 +115,11 @@ public final class HandlerCatalog implements WorkCatalog {
 
   private Set<String> secrets(WorkType type) {
     return handler(type, PayloadInspector.class).map(PayloadInspector::secrets).orElse(Set.of());
+  }
+
+  @Override
+  public JobOptions defaults(WorkType type) {
+    return handler(type).map(WorkHandler::options).orElse(DeclaredOptions.NONE).defaults();
   }
 
   @Override

@@ -19,7 +19,6 @@ import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.limits.Comparables;
 import io.grapevine.rest.binding.JsonBody;
 import io.grapevine.rest.binding.RawJson;
 import io.grapevine.rest.binding.RequestRecord;
@@ -108,8 +107,7 @@ public record JobSubmission(
     }
 
     public BackoffPolicy toPolicy() {
-      return new BackoffPolicy(
-          initial, requireNonNullElse(max, Comparables.max(initial, BackoffPolicy.MAX_DEFAULT)));
+      return BackoffPolicy.of(initial, max);
     }
   }
 

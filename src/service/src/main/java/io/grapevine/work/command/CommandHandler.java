@@ -260,7 +260,7 @@ public final class CommandHandler implements ReadinessReporter {
 
   /** Returns the file with the payload, which is alone in its folder. */
   private Path layOutInput(WorkContext job) {
-    Content payload = job.payload();
+    Content payload = FilePlaces.unwrapLoneFile(job.payload());
     Workspace workspace = job.workspace();
     String name = inputName(payload) + suffixOf("input").orElse("");
     try {
@@ -314,7 +314,11 @@ public final class CommandHandler implements ReadinessReporter {
     for (String argument : arguments) {
       words.add(
           argument
-              .replace("{input}", input.resolveSibling(inputName(job.payload())).toString())
+              .replace(
+                  "{input}",
+                  input
+                      .resolveSibling(inputName(FilePlaces.unwrapLoneFile(job.payload())))
+                      .toString())
               .replace("{output}", input.resolveSibling("output").toString()));
     }
     ProcessBuilder command = TaskEnvironment.withoutSettings(new ProcessBuilder(words));

@@ -12,6 +12,7 @@ import io.grapevine.job.data.Digest;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
+import io.grapevine.work.DeclaredOptions;
 import io.grapevine.work.ReadinessReporter;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkFailedException;
@@ -34,6 +35,7 @@ public final class HttpForwardHandler implements ReadinessReporter {
   private final BoundedHttpClient client;
   private final EndpointHealth health;
   private final EndpointSlots slots;
+  private final DeclaredOptions options;
 
   /** Tells this endpoint's schema from those of other workers. */
   private final String schemaVersion;
@@ -45,7 +47,12 @@ public final class HttpForwardHandler implements ReadinessReporter {
    * @param client the HTTP client, which may be shared between handlers
    * @param slots the slots shared by the handlers whose endpoints have the same URL
    */
-  public HttpForwardHandler(HttpEndpoint endpoint, BoundedHttpClient client, EndpointSlots slots) {
+  public HttpForwardHandler(
+      HttpEndpoint endpoint,
+      BoundedHttpClient client,
+      EndpointSlots slots,
+      DeclaredOptions options) {
+    this.options = options;
     this.slots = slots;
     this.schemaVersion = Digest.of(endpoint.payloadSchema().getBytes(UTF_8)).hex().substring(0, 16);
     this.ready =
@@ -80,6 +87,11 @@ public final class HttpForwardHandler implements ReadinessReporter {
   @Override
   public boolean enforcesSchema() {
     return endpoint.enforcesSchema();
+  }
+
+  @Override
+  public DeclaredOptions options() {
+    return options;
   }
 
   @Override

@@ -13,6 +13,7 @@ import io.grapevine.job.Progress;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.RawServer;
+import io.grapevine.work.DeclaredOptions;
 import io.grapevine.work.TestContext;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkFailedException;
@@ -70,7 +71,8 @@ class EndpointCallTest {
   private Content run(WorkContext job) throws Exception {
     HttpEndpoint endpoint =
         HttpForwardHandlerTest.endpoint(server.url("/a/work?x"), Map.of("X-Api-Key", "secret"));
-    return new HttpForwardHandler(endpoint, client, new EndpointSlots(endpoint, client))
+    return new HttpForwardHandler(
+            endpoint, client, new EndpointSlots(endpoint, client), DeclaredOptions.NONE)
         .run(job)
         .content();
   }
@@ -193,7 +195,7 @@ class EndpointCallTest {
     EndpointSlots slots = new EndpointSlots(endpoint, client);
     answers.add("200 OK\nGrapevine-Slots: 1");
 
-    new HttpForwardHandler(endpoint, client, slots).run(TestContext.of("{}"));
+    new HttpForwardHandler(endpoint, client, slots, DeclaredOptions.NONE).run(TestContext.of("{}"));
     assertThat(slots.limit(Readiness.READY).slots()).isOne();
 
     answers.add(
@@ -213,7 +215,7 @@ class EndpointCallTest {
     EndpointSlots slots = new EndpointSlots(endpoint, client);
     answers.add("200 OK\nGrapevine-Slots: " + number);
 
-    new HttpForwardHandler(endpoint, client, slots).run(TestContext.of("{}"));
+    new HttpForwardHandler(endpoint, client, slots, DeclaredOptions.NONE).run(TestContext.of("{}"));
 
     assertThat(slots.limit(Readiness.READY)).isEqualTo(Readiness.READY);
   }

@@ -16,6 +16,7 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.testing.RawServer;
 import io.grapevine.testing.Runners;
+import io.grapevine.work.DeclaredOptions;
 import io.grapevine.work.Runs;
 import io.grapevine.work.TestContext;
 import io.grapevine.work.WorkFailedException;
@@ -77,7 +78,8 @@ class HttpForwardHandlerTest {
 
   private HttpForwardHandler handler(String url) {
     HttpEndpoint endpoint = endpoint(url, Map.of("X-Api-Key", "secret"));
-    return new HttpForwardHandler(endpoint, client, new EndpointSlots(endpoint, client));
+    return new HttpForwardHandler(
+        endpoint, client, new EndpointSlots(endpoint, client), DeclaredOptions.NONE);
   }
 
   static HttpEndpoint endpoint(String url, Map<String, String> headers) {

@@ -8,6 +8,7 @@ import io.grapevine.job.Progress;
 import io.grapevine.job.WorkType;
 import io.grapevine.testing.DocumentedCode;
 import io.grapevine.testing.Runners;
+import io.grapevine.work.DeclaredOptions;
 import io.grapevine.work.Runs;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
@@ -72,7 +73,8 @@ class PythonExampleTest {
   private HttpForwardHandler handler(WorkType type, String url) throws Exception {
     HttpEndpoint endpoint =
         new HttpEndpoint(type, HttpUrl.parse(url), Map.of(), "", "true", true, "1", 4, false);
-    return new HttpForwardHandler(endpoint, client, new EndpointSlots(endpoint, client));
+    return new HttpForwardHandler(
+        endpoint, client, new EndpointSlots(endpoint, client), DeclaredOptions.NONE);
   }
 
   @AfterAll

@@ -1,0 +1,92 @@
+package io.grapevine.starter;
+
+import static java.util.Objects.requireNonNullElse;
+
+import io.grapevine.coordination.Cron;
+import io.grapevine.coordination.Queues;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.WorkType;
+import io.grapevine.starter.settings.JobProperties;
+import io.grapevine.work.WorkHandler;
+import java.time.Duration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
+
+/** Says at the start which of the options that a handler declares will have no effect here. */
+final class OptionWarnings {
+  private static final Logger LOG = LoggerFactory.getLogger(OptionWarnings.class);
+
+  private OptionWarnings() {}
+
+  static void log(WorkHandler handler, boolean isRequester, JobProperties limits) {
+    if (isRequester) {
+      warnOfLimits(handler, limits);
+    } else {
+      warnOfDefaults(handler);
+      if (handler instanceof MethodHandler method) {
+        method.schedule().ifPresent(cron -> warnOfSchedule(handler.type(), cron));
+      }
+    }
+    if (!handler.options().others().isEmpty()) {
+      LOG.warn(
+          "{} declares {}, which a job that is submitted by name does not get. Pass that with each"
+              + " job from curl, Swagger UI or the command line.",
+          handler.type(),
+          String.join(", ", handler.options().others()));
+    }
+  }
+
+  private static void warnOfLimits(WorkHandler handler, JobProperties limits) {
+    JobOptions declared = handler.options().defaults();
+    if (requireNonNullElse(declared.maxAttempts(), 1) > limits.maxAttempts()
+        || requireNonNullElse(declared.attemptTimeout(), Duration.ZERO)
+                .compareTo(limits.maxTimeout())
+            > 0) {
+      LOG.warn(
+          "{} declares more than the {} attempts of {} that a job gets here at most. Raise"
+              + " grapevine.jobs.max-attempts or max-timeout.",
+          handler.type(),
+          limits.maxAttempts(),
+          limits.maxTimeout());
+    }
+  }
+
+  private static void warnOfDefaults(WorkHandler handler) {
+    JobOptions declared = handler.options().defaults();
+    ObjectNode defaults =
+        JsonMapper.shared()
+            .valueToTree(
+                new Queues.Defaults(
+                    declared.attemptTimeout(), declared.maxAttempts(), declared.backoff()));
+    if (!defaults.removeNulls().isEmpty()) {
+      LOG.warn(
+          "{} declares {}, which a job that is submitted by name gets only if its requester has"
+              + " this handler too. Otherwise, set the defaults of the queue: {}",
+          handler.type(),
+          String.join(", ", defaults.propertyNames()),
+          put("queues/" + handler.type(), defaults.objectNode().set("defaults", defaults)));
+    }
+  }
+
+  private static void warnOfSchedule(WorkType type, Cron cron) {
+    ObjectNode schedule =
+        JsonMapper.shared()
+            .createObjectNode()
+            .put("cron", cron.expression())
+            .put("zone", cron.zone().getId());
+    schedule.putObject("job").put("type", type.name()).putNull("payload");
+    LOG.warn(
+        "{} declares cron, which fires only at a requester. This worker runs its jobs, but submits"
+            + " none. Unless a requester has this handler too, create the schedule: {}",
+        type,
+        put("schedules/" + type, schedule));
+  }
+
+  private static String put(String path, JsonNode body) {
+    return "curl -X PUT \"$GRAPEVINE_URL/api/v1/%s\" -H \"Authorization: Bearer $GRAPEVINE_KEY\" -H 'Content-Type: application/json' -d '%s'"
+        .formatted(path, body);
+  }
+}
