@@ -144,7 +144,9 @@ final class SafeSchema {
     if (choices.size() == 1) {
       return choices.getFirst();
     }
-    return choices.isEmpty() || source.has("allOf")
+    // For a union of scalars, such as a Python Decimal, a generator makes a class without a value.
+    boolean areScalars = choices.stream().noneMatch(it -> it.has("properties") || it.has("items"));
+    return areScalars || source.has("allOf")
         ? NODES.objectNode()
         : NODES.objectNode().set("anyOf", NODES.arrayNode().addAll(choices));
   }
