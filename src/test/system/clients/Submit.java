@@ -43,9 +43,12 @@ class Submit {
   }
 
   static void runJob(JobsApi jobs) throws Exception {
-    // A double holds neither number, and many HTTP clients give up after ten seconds.
-    Order order = new Order(9007199254740993L, new BigDecimal("0.12345678901234567890"), "12s");
-    Job job = jobs.submitJob(new JobSubmission().type("echo").payload(order), null, "wait=60");
+    // A double holds neither number, and the job outlasts the longest wait of one request.
+    Order order = new Order(9007199254740993L, new BigDecimal("0.12345678901234567890"), "30s");
+    Job job = jobs.submitJob(new JobSubmission().type("echo").payload(order), null, null);
+    while (job.getFinishedAt() == null) {
+      job = jobs.getJob(job.getId(), "wait=25");
+    }
     expect(order.id(), ((Map<?, ?>) job.getResult().getJson()).get("id"));
     expect(order, jobs.getJobResultWithResponseSpec(job.getId(), null).body(Order.class));
     expect(job.getResult().getSize(), jobs.getJobResult(job.getId(), null).contentLength());

@@ -35,6 +35,9 @@ public @interface JobHandler {
    * all instances that share a store, and is skipped while the previous job is unfinished. The
    * method then takes no payload. {@code "-"} switches the schedule off. Placeholders such as
    * {@code ${report.cron}} are resolved, here and in the texts below.
+   *
+   * <p>The schedule fires only at a requester. An application that is only a worker runs the jobs,
+   * and logs at its start how to create the schedule.
    */
   String cron() default "";
 
@@ -49,7 +52,9 @@ public @interface JobHandler {
 
   /**
    * How often a job may be started; by default ten times. This and the following are defaults for
-   * the jobs and schedules of this application, which a {@link JobBuilder} can override.
+   * the jobs and schedules of this application, which a {@link JobBuilder} can override. They take
+   * precedence over the queue's defaults. In an application that is only a worker they have no
+   * effect, so it logs at its start how to set them for the queue.
    */
   int maxAttempts() default 0;
 
