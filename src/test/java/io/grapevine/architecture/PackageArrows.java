@@ -2,7 +2,9 @@ package io.grapevine.architecture;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.springframework.core.ParameterizedTypeReference;
 
 /**
  * The allowed arrows between packages, which are finer than those between the Maven modules.
@@ -121,9 +124,13 @@ class PackageArrows {
           .that()
           .resideInAPackage(named("client"))
           .should()
-          .onlyDependOnClassesThat()
-          .resideInAnyPackage(
-              named("client"), "java..", "org.jspecify..", "com.fasterxml.jackson.annotation..");
+          .onlyDependOnClassesThat(
+              resideInAnyPackage(
+                      named("client"),
+                      "java..",
+                      "org.jspecify..",
+                      "com.fasterxml.jackson.annotation..")
+                  .or(type(ParameterizedTypeReference.class)));
 
   /** The service is on its class path only while it is compiled. */
   @ArchTest
@@ -341,6 +348,9 @@ class PackageArrows {
           .and()
           // These use Spring's parser or its utilities as a library.
           .haveNameNotMatching(".*[.](Cron|FileFolder|OutgoingAttempt|RunContext)([$].*)?")
+          .and()
+          // These take Spring's token for a generic type.
+          .haveNameNotMatching(".*[.]client[.](JobResult|BatchItemResult)")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("org.springframework..");
