@@ -14,6 +14,7 @@ import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
+import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
@@ -275,6 +276,12 @@ final class RequestRules {
                 wanted.maxAttempts() == null
                     ? null
                     : Math.min(wanted.maxAttempts(), config.maxAttempts()))
+            .backoff(
+                wanted.backoff() == null
+                    ? null
+                    : new BackoffPolicy(
+                        min(wanted.backoff().initial(), config.maxTimeout()),
+                        min(wanted.backoff().max(), config.maxTimeout())))
             .build();
     return request.withOptions(OptionRules.withDefaults(request.completed().options(), defaults));
   }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Content;
@@ -24,8 +25,10 @@ import io.grapevine.job.selection.Requirements;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.PeerSettings;
+import io.grapevine.work.DeclaredOptions;
 import io.grapevine.work.PayloadInspector;
 import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
 import java.time.Duration;
@@ -132,6 +135,52 @@ class RequestRulesTest {
 
     assertThat(spec.timeout()).isEqualTo(CONFIG.maxTimeout());
     assertThat(spec.maxAttempts()).isEqualTo(CONFIG.defaultAttempts());
+  }
+
+  private record Declaring(WorkType type, DeclaredOptions options) implements WorkHandler {
+    @Override
+    public WorkResult run(WorkContext job) {
+      return new WorkResult(job.payload());
+    }
+  }
+
+  private static JobRequest withDefaults(
+      JobOptionsBuilder own, JobOptionsBuilder declared, Queues.Defaults queue) {
+    JobRequest request = CoordinationSamples.request("x").withOptions(own.build());
+    var handler = new Declaring(request.type(), new DeclaredOptions(declared.build(), List.of()));
+    return new RequestRules(CONFIG, new HandlerCatalog(List.of(handler)), InstantSource.system())
+        .withDefaults(request, queue);
+  }
+
+  @Test
+  void optionComesFromTheJobThenFromTheHandlerThenFromTheQueue() {
+    BackoffPolicy backoff = new BackoffPolicy(Duration.ofSeconds(3), Duration.ofSeconds(3));
+
+    JobRequest request =
+        withDefaults(
+            JobOptions.builder().maxAttempts(1),
+            JobOptions.builder().maxAttempts(2).attemptTimeout(Duration.ofSeconds(2)),
+            new Queues.Defaults(Duration.ofSeconds(3), 3, backoff));
+
+    assertThat(request.options())
+        .extracting(JobOptions::maxAttempts, JobOptions::attemptTimeout, JobOptions::backoff)
+        .containsExactly(1, Duration.ofSeconds(2), backoff);
+  }
+
+  /** The items of a batch and the retry of a job inherit these options, and are checked again. */
+  @Test
+  void defaultsOfAHandlerStayWithinTheLimitsOfThePeer() {
+    Duration tooLong = CONFIG.maxTimeout().plusDays(1);
+    JobOptionsBuilder declared =
+        JobOptions.builder()
+            .maxAttempts(CONFIG.maxAttempts() + 1)
+            .attemptTimeout(tooLong)
+            .backoff(BackoffPolicy.of(tooLong, null));
+
+    JobRequest request = withDefaults(JobOptions.builder(), declared, Queues.Defaults.NONE);
+
+    assertThat(request.options().maxAttempts()).isEqualTo(CONFIG.maxAttempts());
+    assertThat(admission.checkOptions(request)).isEmpty();
   }
 
   @Test
