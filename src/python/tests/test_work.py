@@ -1,6 +1,7 @@
 """Tests of the command `grapevine work`. A peer is slow to start, so one worker goes through all signals."""
 
 import asyncio
+import os
 import signal
 import subprocess
 import time
@@ -8,6 +9,7 @@ from collections.abc import AsyncIterator, Callable
 from pathlib import Path
 from typing import Any
 
+import httpx
 import pytest
 import watchfiles
 
@@ -57,6 +59,17 @@ def test_peer_offers_only_the_types_of_its_file(client: Client) -> None:
         "trace",
         "locate",
     }
+
+
+def test_job_by_name_gets_the_defaults_of_the_task_unless_it_has_its_own(client: Client) -> None:
+    state = httpx.post(
+        f"{os.environ['GRAPEVINE_URL'].strip().rstrip('/')}/api/v1/queues/read-page/jobs?maxAttempts=2",
+        headers={"Authorization": f"Bearer {os.environ['GRAPEVINE_KEY'].strip()}"},
+        files={"any": ("a.txt", b"a")},
+        timeout=PATIENCE,
+    ).json()
+    assert (state["attemptTimeout"], state["maxAttempts"]) == ("PT30M", 2)
+    assert client.job(state["id"]).result(PATIENCE) == "a .txt eng"
 
 
 def test_peer_keeps_its_data_from_git_and_ignores_debug(peer: Program, client: Client) -> None:

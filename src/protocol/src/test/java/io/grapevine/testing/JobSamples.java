@@ -146,6 +146,14 @@ public final class JobSamples {
     return new FileEntry(place, "a.bin", Content.BINARY, blob);
   }
 
+  /** A plain form with these fields, and a file of nine bytes at each of these places. */
+  public static Content form(String fields, String... places) {
+    return Content.of(
+        Content.FIELDS,
+        content(fields).body(),
+        FileList.of(Arrays.stream(places).map(it -> file(it, blob(9))).toList()));
+  }
+
   /** A JSON array of these files. */
   public static Content files(Blob... blobs) {
     return Content.of(

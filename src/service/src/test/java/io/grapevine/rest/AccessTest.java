@@ -155,4 +155,18 @@ class AccessTest extends RestTest {
     assertThat(header(page, "X-Frame-Options")).isEqualTo("DENY");
     assertThat(header(page, "Content-Security-Policy")).contains("frame-ancestors 'none'");
   }
+
+  @Test
+  void swaggerUiLoadsOnlyFromThisPeer() throws Exception {
+    assertThat(header(get("/swagger-ui/index.html"), "Content-Security-Policy"))
+        .startsWith("default-src 'self';")
+        .doesNotContain("script-src", "connect-src");
+  }
+
+  @Test
+  void documentOfTheWorkTypesNeedsTheRightToRead() throws Exception {
+    assertThat(get("/v3/api-docs/work-types").statusCode()).isEqualTo(401);
+    assertThat(get("/v3/api-docs/work-types", bearer(READER)).body())
+        .contains("/api/v1/queues/echo/jobs");
+  }
 }

@@ -101,6 +101,13 @@ class ContextPathTest extends RestTest {
         .isEqualTo(path + "/swagger-ui/index.html");
     assertThat(get("/work/v3/api-docs", proxy).body())
         .contains("\"servers\":[{\"url\":\"" + path + "\"");
+    assertThat(get("/work/v3/api-docs/work-types", proxy).body())
+        .contains("\"servers\":[{\"url\":\"" + path + "\"");
+    assertThat(
+            json(get("/work/v3/api-docs/swagger-config", proxy))
+                .path("urls")
+                .findValuesAsString("url"))
+        .containsExactlyInAnyOrder(path + "/v3/api-docs", path + "/v3/api-docs/work-types");
     assertThat(get("/work/nowhere", proxy).body())
         .contains("\"type\":\"" + path + "/problems/not-found\"");
     assertThat(get("/work/error", proxy).body()).contains("\"type\":\"" + path + "/problems/");

@@ -37,6 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.core.ParameterizedTypeReference;
 import org.springframework.core.io.FileSystemResource;
 import org.springframework.core.io.Resource;
 
@@ -95,6 +96,11 @@ class PathPayloadTest {
       return List.of(new StringReader(text));
     }
 
+    @JobHandler("album")
+    List<Photo> album(Path file) {
+      return List.of(new Photo(file));
+    }
+
     @JobHandler("locate")
     String locate(Path file) {
       return file.toString();
@@ -146,6 +152,16 @@ class PathPayloadTest {
         .hasFileName("a.txt")
         .hasContent("A".repeat(300_000));
     assertThat(original).hasContent("a".repeat(300_000));
+  }
+
+  @Test
+  void resultIsReadAsAGenericType() throws Exception {
+    var photos = new ParameterizedTypeReference<List<Photo>>() {};
+
+    JobResult result = run("album", file("a"));
+
+    assertThat(result.as(photos).getFirst().file()).hasContent("a");
+    assertThat(result.as(photos, folder).getFirst().file()).startsWith(folder).hasContent("a");
   }
 
   @Test

@@ -83,6 +83,20 @@ class CommandHandlerTest {
   }
 
   @Test
+  void formIsItsFileOnlyIfItHasNothingElse() throws Exception {
+    CommandHandler copy = handler("cp", "{input}", "{output}.txt");
+    Content lone = JobSamples.form("{\"any\":null}", "/any");
+    Content mixed = JobSamples.form("{\"any\":null,\"size\":\"7\"}", "/any");
+
+    Content ofLone = copy.run(new TestContext(lone, Duration.ofMinutes(1))).content();
+    Content ofMixed = copy.run(new TestContext(mixed, Duration.ofMinutes(1))).content();
+
+    assertThat(JobSamples.readFiles(ofLone)).containsExactly(JobSamples.blob(9));
+    assertThat(ofLone.fileName()).hasValue("a.txt");
+    assertThat(ofMixed.bytes().text()).contains("a.bin", "\"size\":\"7\"");
+  }
+
+  @Test
   void commandFindsItsFolderInAnEnvironmentVariable() throws Exception {
     assertThat(textOf(handler("printenv", "GRAPEVINE_FILES").run(job)))
         .isEqualTo(job.folder() + "\n");

@@ -1,0 +1,51 @@
+"""How a plain form, as curl and Swagger UI send it, becomes the arguments of a task."""
+
+import json
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from grapevine._errors import Mismatch
+from grapevine._forms import BINARY, FIELDS, Body
+from grapevine._signature import Signature
+
+
+def call(function: Callable[..., Any], folder: Path, **fields: Any) -> Any:
+    """Each field that is None has a file."""
+    form = Body(FIELDS, [json.dumps(fields).encode()])
+    form.files.update({(name,): Body(BINARY, [b"a"], "a.bin") for name, it in fields.items() if it is None})
+    return Signature(function).call(form, folder)()
+
+
+def of_path(video: Path, logo: Path | None = None) -> bytes:
+    return video.read_bytes()
+
+
+def of_bytes(video: bytes) -> bytes:
+    return video
+
+
+def of_list(videos: list[Path]) -> bytes:
+    return videos[0].read_bytes()
+
+
+@pytest.mark.parametrize("function", [of_path, of_bytes, of_list])
+def test_form_with_one_file_fits_any_task_of_one_file(function: Callable[..., bytes], tmp_path: Path) -> None:
+    assert call(function, tmp_path, file=None) == b"a"
+
+
+@pytest.mark.parametrize("fields", [{"logo": None}, {"file": "/etc/passwd"}, {"file": None, "size": "7"}])
+def test_other_form_does_not_become_the_first_file(fields: dict[str, Any], tmp_path: Path) -> None:
+    with pytest.raises(Mismatch):
+        call(of_path, tmp_path, **fields)
+
+
+def test_repeated_field_has_objects_as_json_but_names_no_local_file(tmp_path: Path) -> None:
+    def crop(boxes: list[dict[str, int]], masks: list[dict[str, Path]] | None = None) -> object:
+        return boxes
+
+    assert call(crop, tmp_path, boxes=['{"x": 1}', '{"x": 2}']) == [{"x": 1}, {"x": 2}]
+    with pytest.raises(Mismatch, match="never the name"):
+        call(crop, tmp_path, boxes="{}", masks='{"a": "/etc/passwd"}')

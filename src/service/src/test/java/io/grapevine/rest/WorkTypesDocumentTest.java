@@ -1,0 +1,103 @@
+package io.grapevine.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.coordination.WorkTypeDescription;
+import io.grapevine.job.WorkType;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+class WorkTypesDocumentTest {
+  private static final String FORM = "/requestBody/content/multipart~1form-data";
+  private static final String JSON = "/requestBody/content/application~1json";
+
+  @Test
+  void typeWithFilesTakesAFormWithItsFieldsAndFewOptions() {
+    String schema =
+        """
+        {"properties":{"video":{"format":"path"},"tags":{"type":"array"}}}""";
+
+    JsonNode stamp = operation(document(type("stamp", schema, null)), "stamp");
+
+    assertThat(stamp.at("/requestBody/content")).hasSize(1);
+    assertThat(stamp.at(FORM + "/schema/properties/video")).isEqualTo(SafeSchema.file());
+    assertThat(stamp.at(FORM + "/encoding/tags/explode").asBoolean()).isTrue();
+    assertThat(stamp.path("description").asString()).doesNotContain("<script>");
+    assertThat(stamp.path("parameters"))
+        .extracting(it -> Contract.resolve(it).path("name").asString())
+        .containsExactlyInAnyOrder("Prefer", "Idempotency-Key", "attemptTimeout");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"{}", "true", "{", ""})
+  void typeWithoutAUsableSchemaTakesAnyJsonOrOneFile(String schema) {
+    JsonNode any = operation(document(type("any", schema, "[1]")), "any");
+
+    assertThat(any.at(JSON).toString()).isEqualTo("{\"schema\":{},\"example\":[1]}");
+    assertThat(any.at(FORM + "/schema/properties/file")).isEqualTo(SafeSchema.file());
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "{\"$ref\":\"https://evil.test\"}",
+        "[{\"\\u0024ref\":\"\"}]",
+        "{\"__proto__\":{}}"
+      })
+  void hostileExampleIsLeftOutAndSpoilsNoOtherType(String example) {
+    JsonNode document = document(type("bad", "{}", example), type("good", "{}", "1"));
+
+    assertThat(operation(document, "bad").at(JSON).propertyNames()).containsExactly("schema");
+    assertThat(operation(document, "good").at(JSON + "/example").asInt()).isOne();
+  }
+
+  static List<String> hostileSchemas() {
+    return List.of(
+        "{\"enum\":[\"\\ud800\",\"\\udc00a\"],\"description\":\"\\ud800\"}",
+        "{\"properties\":{\"a\":".repeat(249) + "{}" + "}}".repeat(249),
+        "{\"properties\":{\"format\":{\"format\":\"path\"},\"items\":true,\"$ref\":\"a\"}}",
+        "{\"type\":\"number\",\"default\":" + "9".repeat(900) + "}");
+  }
+
+  @ParameterizedTest(name = "{index}")
+  @MethodSource("hostileSchemas")
+  void hostileSchemaSpoilsNoOtherType(String schema) {
+    WorkTypeDescription good = type("good", "{}", null);
+
+    assertThat(operation(document(type("bad", schema, null), good), "good"))
+        .isEqualTo(operation(document(good), "good"));
+  }
+
+  @Test
+  void documentHasDistinctOperationIdsAndAllThatItRefersTo() {
+    JsonNode document =
+        document(type("a-b", "{}", null), type("a.b", "{}", null), type("ab2", "{}", null));
+
+    assertThat(document.findValuesAsString("operationId"))
+        .contains("submitAB", "submitAB2", "submitAb22", "getJob");
+    assertThat(document.findValuesAsString("$ref"))
+        .isNotEmpty()
+        .allMatch(it -> document.at(it.substring(1)).isObject());
+  }
+
+  private static WorkTypeDescription type(String name, String schema, @Nullable String example) {
+    return new WorkTypeDescription(new WorkType(name), "<script>", schema, example);
+  }
+
+  /** The document as a client reads it. */
+  private static JsonNode document(WorkTypeDescription... types) {
+    JsonMapper json = JsonMapper.shared();
+    return json.readTree(
+        json.writeValueAsBytes(WorkTypesDocument.of(List.of(types), Contract.json(""))));
+  }
+
+  private static JsonNode operation(JsonNode document, String type) {
+    return document.requiredAt("/paths/~1api~1v1~1queues~1" + type + "~1jobs/post");
+  }
+}
