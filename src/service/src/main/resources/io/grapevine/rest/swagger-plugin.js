@@ -36,7 +36,47 @@ window.workTypesPlugin = system => {
   };
   // Swagger UI would forget the key when another document is chosen, but both are of this peer.
   const restoreAuthorization = () => () => {};
+
+  /** A list of files starts with one chooser. */
+  const blank = field => field.default ?? (field.items ? (field.items.format === 'binary' ? [''] : []) : '');
+
+  /** Swagger UI would fill a request with samples such as "string" and 0, which would replace the handler's defaults. */
+  const sparing = usual => (source, mediaType, options, example) => {
+    if (!source || !options?.includeWriteOnly || example !== undefined || !isWorkTypes(system.specSelectors.url())) {
+      return usual(source, mediaType, options, example);
+    }
+    const schema = source.toJS?.() ?? source;
+    if (!mediaType) {
+      return blank(schema);
+    }
+    const fields = Object.entries(schema.properties ?? {});
+    if (mediaType === 'multipart/form-data') {
+      return JSON.stringify(Object.fromEntries(fields.map(([name, field]) => [name, blank(field)])));
+    }
+    const shown = fields.filter(([name, field]) => schema.required?.includes(name) || 'default' in field);
+    return usual(fields.length ? { ...schema, properties: Object.fromEntries(shown) } : schema, mediaType, options);
+  };
+
+  /**
+   * Swagger UI takes a list of one text for JSON, and would send an object's members as fields of their own. An empty
+   * element prevents that, and withoutEmptyFields drops it again.
+   */
+  const keepingLists = usual => request => {
+    if (request.requestContentType === 'multipart/form-data' && isWorkTypes(system.specSelectors.url())) {
+      for (const [name, value] of Object.entries(request.requestBody ?? {})) {
+        if (Array.isArray(value)) {
+          request.requestBody[name] = [...value.filter(it => it !== ''), ''];
+        }
+      }
+    }
+    return usual(request);
+  };
+
   return {
+    afterLoad() {
+      this.fn.execute = keepingLists(this.fn.execute);
+      this.fn.getSampleSchema = sparing(this.fn.getSampleSchema);
+    },
     statePlugins: {
       spec: { wrapActions: { download } },
       auth: { wrapActions: { authorize: reloading, logout: reloading, restoreAuthorization } },

@@ -1,0 +1,77 @@
+package io.grapevine.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.client.JobHandler;
+import io.grapevine.service.GrapevineService;
+import io.grapevine.testing.Browser;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.boot.test.web.server.LocalServerPort;
+import org.springframework.context.annotation.Import;
+import org.springframework.test.annotation.DirtiesContext;
+
+/** Calls a handler through its own operation in Swagger UI, at a peer that needs a key. */
+@SpringBootTest(
+    classes = GrapevineService.class,
+    webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,
+    properties = {
+      "grapevine.storage.url=memory",
+      "grapevine.identity.key-file=target/work-types-swagger-ui-it/peer.key",
+      "grapevine.access.key-file=" + WorkTypesSwaggerUiIT.KEY_FILE,
+      "grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
+      "grapevine.network.mdns=false"
+    })
+@Import(WorkTypesSwaggerUiIT.Printer.class)
+@DirtiesContext
+@Tag("nightly")
+class WorkTypesSwaggerUiIT {
+  static final String KEY_FILE = "target/work-types-swagger-ui-it/access.key";
+
+  record Order(
+      Path text, @Nullable String title, @Nullable Integer copies, @Nullable List<String> tags) {}
+
+  static class Printer {
+    @JobHandler("print")
+    String print(Order order) throws IOException {
+      return "%s %s %s %s"
+          .formatted(Files.readString(order.text()), order.title(), order.copies(), order.tags());
+    }
+  }
+
+  @Test
+  void formSendsOnlyWhatWasFilledIn(@LocalServerPort int port, @TempDir Path folder)
+      throws IOException {
+    String operation = "#operations-work-submitPrint";
+    try (Browser browser = Browser.start()) {
+      browser.open(
+          "http://localhost:" + port + "/swagger-ui/index.html?urls.primaryName=Work+types");
+      browser.see("press Authorize");
+      browser.click("Authorize");
+      browser.fill("Value", Files.readString(Path.of(KEY_FILE)).strip());
+      browser.clickOn(".modal-ux .authorize");
+      browser.click("Close");
+      browser.see("/queues/print/jobs");
+      // The key must survive a visit to the other document.
+      browser.select("#select", "/v3/api-docs");
+      browser.see("/batches");
+      browser.select("#select", "/v3/api-docs/work-types");
+      browser.clickOn(operation + " .opblock-summary-control");
+      browser.choose(
+          operation + " input[type=file]", Files.writeString(folder.resolve("note.txt"), "hello"));
+
+      browser.clickOn(operation + " .execute");
+
+      assertThat(browser.textOf(operation + " .live-responses-table .highlight-code code"))
+          .contains("hello null null null");
+      assertThat(browser.complaints()).isEmpty();
+    }
+  }
+}
