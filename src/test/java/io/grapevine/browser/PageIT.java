@@ -506,7 +506,7 @@ class PageIT extends PageFixture {
     browser.see("This link was used already");
     browser.fill("Key", administratorKey());
     browser.click("Log in");
-    browser.see("does not belong into a browser");
+    browser.see("does not belong in a browser");
   }
 
   @Test

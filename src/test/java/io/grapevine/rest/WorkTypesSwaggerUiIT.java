@@ -3,8 +3,12 @@ package io.grapevine.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.client.JobHandler;
+import io.grapevine.job.WorkType;
 import io.grapevine.service.GrapevineService;
 import io.grapevine.testing.Browser;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkHandler;
+import io.grapevine.work.WorkResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.web.server.LocalServerPort;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.test.annotation.DirtiesContext;
 
@@ -27,7 +32,7 @@ import org.springframework.test.annotation.DirtiesContext;
       "grapevine.identity.key-file=target/work-types-swagger-ui-it/peer.key",
       "grapevine.access.key-file=" + WorkTypesSwaggerUiIT.KEY_FILE,
       "grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
-      "grapevine.network.mdns=false"
+      "grapevine.network.mdns=false",
     })
 @Import(WorkTypesSwaggerUiIT.Printer.class)
 @DirtiesContext
@@ -39,6 +44,21 @@ class WorkTypesSwaggerUiIT {
       Path text, @Nullable String title, @Nullable Integer copies, @Nullable List<String> tags) {}
 
   static class Printer {
+    @Bean
+    WorkHandler copy() {
+      return new WorkHandler() {
+        @Override
+        public WorkType type() {
+          return new WorkType("copy");
+        }
+
+        @Override
+        public WorkResult run(WorkContext job) {
+          return new WorkResult(job.payload());
+        }
+      };
+    }
+
     @JobHandler("print")
     String print(Order order) throws IOException {
       return "%s %s %s %s"
@@ -47,8 +67,8 @@ class WorkTypesSwaggerUiIT {
   }
 
   @Test
-  void formSendsOnlyWhatWasFilledIn(@LocalServerPort int port, @TempDir Path folder)
-      throws IOException {
+  void formSendsOnlyWhatWasFilledInAndARawFileKeepsItsName(
+      @LocalServerPort int port, @TempDir Path folder) throws IOException {
     String operation = "#operations-work-submitPrint";
     try (Browser browser = Browser.start()) {
       browser.open(
@@ -71,6 +91,15 @@ class WorkTypesSwaggerUiIT {
 
       assertThat(browser.textOf(operation + " .live-responses-table .highlight-code code"))
           .contains("hello null null null");
+
+      String untyped = "#operations-work-submitCopy";
+      browser.clickOn(untyped + " .opblock-summary-control");
+      browser.select(untyped + " .body-param-content-type select", "application/octet-stream");
+      browser.choose(untyped + " input[type=file]", folder.resolve("note.txt"));
+      browser.clickOn(untyped + " .execute");
+      assertThat(browser.textOf(untyped + " .live-responses-table .highlight-code code"))
+          .contains("note.txt");
+
       assertThat(browser.complaints()).isEmpty();
     }
   }

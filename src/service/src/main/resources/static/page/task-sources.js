@@ -236,7 +236,7 @@ export function showChildTimeline(element, parent, isParentOpen, signal) {
   let children = new JobList({ parent }, signal);
   const stream = new TaskStream(signal, {
     targetOf: job => [`${job.type} ${nameOf(job) || job.id}`, 'jobs/' + job.id],
-    labelOf: job => job.part?.files.join(', '),
+    labelOf: job => job.part?.files[0],
   });
   const note = h('p', { class: 'hint' });
   let isComplete = false;

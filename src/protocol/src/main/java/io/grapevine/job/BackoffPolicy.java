@@ -48,7 +48,6 @@ public record BackoffPolicy(Duration initial, Duration max) {
   /** Without a maximum, the pauses grow to {@link #MAX_DEFAULT}, unless the first is longer. */
   public static BackoffPolicy of(Duration initial, @Nullable Duration max) {
     return new BackoffPolicy(
-        initial,
-        requireNonNullElse(max, initial.compareTo(MAX_DEFAULT) > 0 ? initial : MAX_DEFAULT));
+        initial, requireNonNullElse(max, Comparables.max(initial, MAX_DEFAULT)));
   }
 }

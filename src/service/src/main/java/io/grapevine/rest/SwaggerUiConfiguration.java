@@ -57,7 +57,7 @@ class SwaggerUiConfiguration {
       String script =
           file.getContentAsString(UTF_8)
               .replace("plugins.DownloadUrl", "plugins.DownloadUrl, workTypesPlugin")
-              .replace("plugins: [", "requestInterceptor: withoutEmptyFields, plugins: [");
+              .replace("plugins: [", "requestInterceptor: mendRequest, plugins: [");
       return new TransformedResource(resource, (script + plugin).getBytes(UTF_8));
     };
   }

@@ -11,8 +11,8 @@ import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 
 /**
  * Refuses unknown query parameters. A list would otherwise ignore a misspelt filter and return
- * everything, and a job would run without the options that belong into its body. Calls outside of
- * the contract are not checked.
+ * everything, and a job would run without the options that belong in its body. Calls outside of the
+ * contract are not checked.
  */
 @Component
 final class UnknownParameters implements HandlerInterceptor, WebMvcConfigurer {

@@ -82,7 +82,8 @@ final class WorkTypesDocument {
   private ObjectNode operationOf(WorkTypeDescription type) {
     JsonNode general = contract.path("paths").path(SUBMIT).path("post");
     ObjectNode schema = SafeSchema.of(type.payloadSchema());
-    ObjectNode operation = document.objectNode().put("operationId", operationIdOf(type.type()));
+    String operationId = operationIdOf(type.type());
+    ObjectNode operation = document.objectNode().put("operationId", operationId);
     operation.putArray("tags").add("work");
     operation
         .put("summary", type.type().name())
@@ -97,15 +98,10 @@ final class WorkTypesDocument {
                 .filter(it -> OPTIONS.contains(Contract.resolve(it).path("name").asString()))
                 .toList());
     ObjectNode body = operation.putObject("requestBody").put("required", true);
-    if (!hasFiles(schema)) {
-      ObjectNode json =
-          body.withObjectProperty("content").putObject(Content.JSON).set("schema", schema);
-      exampleOf(type).ifPresent(it -> json.set("example", it));
-    }
     if (hasFiles(schema)) {
       addForm(body, schema);
-    } else if (!schema.has("type") && !schema.has("anyOf")) {
-      addForm(body, SafeSchema.file());
+    } else {
+      addJson(body, schema, type, operationId);
     }
     return operation.set("responses", general.get("responses"));
   }
@@ -121,6 +117,20 @@ final class WorkTypesDocument {
       id = plain + number;
     }
     return id;
+  }
+
+  private static void addJson(
+      ObjectNode body, ObjectNode schema, WorkTypeDescription type, String operationId) {
+    ObjectNode content = body.putObject("content");
+    ObjectNode json = content.putObject(Content.JSON).set("schema", schema);
+    exampleOf(type).ifPresent(it -> json.set("example", it));
+    if (schema.has("properties") || schema.has("anyOf")) {
+      // The name that a generator would choose for this class collides with one of its own.
+      schema.put("title", operationId.replaceFirst("submit", "") + "Payload");
+    } else if (!schema.has("type")) {
+      // With a form as the second choice, a generated Java client would not compile.
+      content.putObject(Content.BINARY).set("schema", SafeSchema.file());
+    }
   }
 
   /** Swagger UI would resolve a member such as {@code $ref} even within an example. */

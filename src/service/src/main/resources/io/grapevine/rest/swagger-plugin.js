@@ -59,7 +59,7 @@ window.workTypesPlugin = system => {
 
   /**
    * Swagger UI takes a list of one text for JSON, and would send an object's members as fields of their own. An empty
-   * element prevents that, and withoutEmptyFields drops it again.
+   * element prevents that, and mendRequest drops it again.
    */
   const keepingLists = usual => request => {
     if (request.requestContentType === 'multipart/form-data' && isWorkTypes(system.specSelectors.url())) {
@@ -84,8 +84,13 @@ window.workTypesPlugin = system => {
   };
 };
 
-/** Swagger UI sends a field that was left empty as an empty text, which would replace its default. */
-window.withoutEmptyFields = request => {
+window.mendRequest = request => {
+  // A raw body would lose the name of its file, from which many programs take the format.
+  if (request.body instanceof File) {
+    const name = encodeURIComponent(request.body.name).replace(/['()*]/g, it => `%${it.charCodeAt(0).toString(16)}`);
+    request.headers['Content-Disposition'] = `attachment; filename*=UTF-8''${name}`;
+  }
+  // Swagger UI sends a field that was left empty as an empty text, which would replace its default.
   if (request.body instanceof FormData) {
     const filled = [...request.body].filter(([, value]) => value !== '');
     for (const name of new Set(request.body.keys())) {

@@ -21,7 +21,8 @@ class WorkTypesDocumentTest {
   void typeWithFilesTakesAFormWithItsFieldsAndFewOptions() {
     String schema =
         """
-        {"properties":{"video":{"format":"path"},"tags":{"type":"array"}}}""";
+        {"properties":{"video":{"format":"path"},"tags":{"type":"array"}}}\
+        """;
 
     JsonNode stamp = operation(document(type("stamp", schema, null)), "stamp");
 
@@ -40,7 +41,8 @@ class WorkTypesDocumentTest {
     JsonNode any = operation(document(type("any", schema, "[1]")), "any");
 
     assertThat(any.at(JSON).toString()).isEqualTo("{\"schema\":{},\"example\":[1]}");
-    assertThat(any.at(FORM + "/schema/properties/file")).isEqualTo(SafeSchema.file());
+    assertThat(any.at("/requestBody/content/application~1octet-stream/schema"))
+        .isEqualTo(SafeSchema.file());
   }
 
   @ParameterizedTest

@@ -21,14 +21,15 @@ final class OptionWarnings {
 
   private OptionWarnings() {}
 
-  static void log(WorkHandler handler, boolean isRequester, JobProperties limits) {
+  static void log(
+      WorkHandler handler, boolean isRequester, boolean hasJoinedOthers, JobProperties limits) {
+    if (!isRequester || hasJoinedOthers) {
+      warnOfDefaults(handler);
+    }
     if (isRequester) {
       warnOfLimits(handler, limits);
-    } else {
-      warnOfDefaults(handler);
-      if (handler instanceof MethodHandler method) {
-        method.schedule().ifPresent(cron -> warnOfSchedule(handler.type(), cron));
-      }
+    } else if (handler instanceof MethodHandler method) {
+      method.schedule().ifPresent(cron -> warnOfSchedule(handler.type(), cron));
     }
     if (!handler.options().others().isEmpty()) {
       LOG.warn(

@@ -142,7 +142,11 @@ final class PeerFactory {
     enabledTypes()
         .forEach(
             it ->
-                OptionWarnings.log(catalog.handler(it.type()).orElseThrow(), isRequester(), jobs));
+                OptionWarnings.log(
+                    catalog.handler(it.type()).orElseThrow(),
+                    isRequester(),
+                    !network.bootstrap().isEmpty(),
+                    jobs));
     membership.useOutsideAddresses(
         network.outsideAddresses().isEmpty() ? network.announce() : network.outsideAddresses());
     List<Multiaddr> bootstrap =

@@ -40,6 +40,7 @@ class OptionWarningsTest {
                 .maxAttempts(1)
                 .backoff(BackoffPolicy.of(Duration.ofSeconds(5), null))),
         false,
+        false,
         LIMITS);
 
     assertThat(output)
@@ -51,7 +52,8 @@ class OptionWarningsTest {
 
   @Test
   void requesterNamesWhatItCutsOrDoesNotApply(CapturedOutput output) {
-    OptionWarnings.log(handler(JobOptions.builder().maxAttempts(26), "priority"), true, LIMITS);
+    OptionWarnings.log(
+        handler(JobOptions.builder().maxAttempts(26), "priority"), true, false, LIMITS);
 
     assertThat(output)
         .contains("stamp declares more than the 25 attempts", "stamp declares priority");
@@ -59,8 +61,8 @@ class OptionWarningsTest {
 
   @Test
   void peerIsSilentIfNothingIsIgnored(CapturedOutput output) {
-    OptionWarnings.log(handler(JobOptions.builder().maxAttempts(25)), true, LIMITS);
-    OptionWarnings.log(handler(JobOptions.builder()), false, LIMITS);
+    OptionWarnings.log(handler(JobOptions.builder().maxAttempts(25)), true, false, LIMITS);
+    OptionWarnings.log(handler(JobOptions.builder()), false, false, LIMITS);
 
     assertThat(output).doesNotContain("stamp");
   }

@@ -283,7 +283,7 @@ final class RequestRules {
                         min(wanted.backoff().initial(), config.maxTimeout()),
                         min(wanted.backoff().max(), config.maxTimeout())))
             .build();
-    return request.withOptions(OptionRules.withDefaults(request.completed().options(), defaults));
+    return request.withOptions(OptionRules.withDefaults(request.options(), defaults));
   }
 
   /** The job for a valid request, with the defaults and with what its payload requires. */

@@ -156,7 +156,7 @@ final class Bucket implements AutoCloseable {
       throw new StoreException(
           "grapevine.storage.bucket must look like s3://BUCKET/PREFIX or"
               + " https://HOST/BUCKET/PREFIX, where the prefix is optional. Credentials do not"
-              + " belong into it.");
+              + " belong in it.");
     }
     this.url = url;
     this.name = parts.group("name");

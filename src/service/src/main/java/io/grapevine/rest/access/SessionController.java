@@ -76,7 +76,7 @@ final class SessionController {
         && !isDashboard) {
       throw ProblemException.of(
           ProblemType.INVALID_REQUEST,
-          "The key of an administrator does not belong into a browser. Get a link instead:"
+          "The key of an administrator does not belong in a browser. Get a link instead:"
               + " grapevine open");
     }
     return new LoginToken(tokens.token(holder));
