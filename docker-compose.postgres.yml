@@ -13,6 +13,9 @@ services:
   postgres:
     image: ${POSTGRES_IMAGE:-postgres:17@sha256:f4c66b820c6f974249089d3d16d86a3698eae11e8746eb6644b2271031e91232}
     restart: unless-stopped
+    logging:
+      driver: json-file
+      options: {max-size: 10m, max-file: "5"}
     environment:
       POSTGRES_DB: grapevine
       POSTGRES_USER: grapevine

@@ -15,6 +15,10 @@ x-peer: &peer
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   mem_limit: 1g
+  # By default, Docker keeps a container's whole log.
+  logging:
+    driver: json-file
+    options: {max-size: 10m, max-file: "5"}
   healthcheck:
     # Ready: the peer is connected with another one, or has tried it for 15 s.
     test: [CMD, /grapevine/probe, /actuator/health/readiness]
