@@ -6,11 +6,15 @@ image:
   repository: ""
   # Default: the chart's appVersion.
   tag: ""
+  # Such as sha256:…, which pins the image whatever its tag is.
+  digest: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
 nameOverride: ""
 fullnameOverride: ""
+# Labels of all objects and pods. They stay out of selectors and volume claims, so an upgrade can change them.
+commonLabels: {}
 
 # The peers that serve the HTTP API. Any value of podDefaults can be set here, too.
 requester:
@@ -146,7 +150,8 @@ bootstrap: []
 #   access-key      full access over HTTP
 #   metrics-key     meters only, for Prometheus
 #   network-secret  at least 32 random characters, which admit a peer with all rights; the same for releases that work together
-# Empty: the chart makes the secret. Tools that only render the chart, such as Argo CD, need a name here, or they make new keys each time.
+# Empty: the chart makes the secret once, and it stays when the release is uninstalled.
+# Tools that only render the chart, such as Argo CD, need a name here, or they make new keys each time.
 existingSecret: ""
 
 # The HTTP API of the requesters. Health checks and meters are at port 8081 of the headless service, inside the cluster only.
@@ -173,6 +178,8 @@ ingress:
   # Names such as grapevine.example.org. Empty: no ingress. With a proxy of your own, put its names into
   # grapevine.rest.allowed-hosts in configuration, or its requests are refused.
   hosts: []
+  # Such as /work. The requesters serve the API and the web UI below this path, also to clients inside the cluster.
+  path: /
   className: ""
   # Name of a secret with the certificate for these names.
   tlsSecret: ""

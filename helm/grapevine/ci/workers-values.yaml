@@ -4,6 +4,8 @@ requester:
 bootstrap: [/dns/api-grapevine-peers.default.svc/tcp/4001]
 image:
   tag: 20260101
+commonLabels:
+  release: jobs
 imagePullSecrets:
   - name: registry
 configuration:
@@ -12,6 +14,7 @@ configuration:
       io.grapevine: DEBUG
 ingress:
   hosts: [grapevine.example.org]
+  path: /work
   className: traefik
   tlsSecret: certificate
 podSecurityContext:

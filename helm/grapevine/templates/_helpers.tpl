@@ -33,11 +33,26 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 app.kubernetes.io/component: peer
 {{- end }}
 
-{{- define "grapevine.labels" -}}
+{{- define "grapevine.chartLabels" -}}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | trunc 63 | trimSuffix "-" }}
 {{ include "grapevine.selectorLabels" . }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- end }}
+
+{{/* The labels of every object. Selectors and claim templates cannot change, so they have only the selector labels. */}}
+{{- define "grapevine.labels" -}}
+{{- merge (include "grapevine.chartLabels" . | fromYaml) (.Values.commonLabels | default dict) | toYaml }}
+{{- end }}
+
+{{/* The same with an object's own labels merged over them. The argument is a list of the chart's context and those labels. */}}
+{{- define "grapevine.labelsWith" -}}
+{{- mergeOverwrite (include "grapevine.labels" (first .) | fromYaml) (last . | default dict) | toYaml }}
+{{- end }}
+
+{{/* The path below which the requesters serve HTTP, without a slash at the end. It does not apply to the management port. */}}
+{{- define "grapevine.contextPath" -}}
+{{- .Values.ingress.path | default "" | trimSuffix "/" }}
 {{- end }}
 
 {{- define "grapevine.image" -}}
@@ -45,6 +60,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- /* A number in a values file is a float, which prints as 2.0260101e+07. */ -}}
 {{- if kindIs "float64" $tag }}{{ $tag = int64 $tag }}{{ end -}}
 {{ required "Set image.repository in your values file. No image is published, and docs/guides/kubernetes.md says how to build one." .Values.image.repository }}:{{ if kindIs "int64" $tag }}{{ $tag }}{{ else }}{{ default .Chart.AppVersion $tag }}{{ end }}
+{{- with .Values.image.digest }}@{{ . }}{{ end }}
 {{- end }}
 
 {{- define "grapevine.serviceAccountName" -}}

@@ -15,10 +15,7 @@
 {{- with first . -}}
 metadata:
   labels:
-    {{- toYaml $group.labels | nindent 4 }}
-    {{- with $group.podLabels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+    {{- mergeOverwrite (deepCopy $group.labels) ($group.podLabels | default dict) | toYaml | nindent 4 }}
   annotations:
     checksum/configuration: {{ toYaml $group.configuration | sha256sum }}
     {{- with $group.podAnnotations }}
@@ -136,6 +133,10 @@ spec:
             secretKeyRef:
               name: {{ include "grapevine.secret" . }}
               key: access-key
+        {{- end }}
+        {{- with include "grapevine.contextPath" . }}
+        - name: SERVER_SERVLET_CONTEXTPATH
+          value: {{ . | quote }}
         {{- end }}
         - name: GRAPEVINE_REST_ALLOWEDHOSTS
           value: {{ include "grapevine.allowedHosts" (list . $group.configuration) | quote }}

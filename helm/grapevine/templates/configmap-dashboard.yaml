@@ -5,10 +5,7 @@ metadata:
   name: {{ include "grapevine.fullname" . }}-dashboard
   namespace: {{ $.Release.Namespace | quote }}
   labels:
-    {{- include "grapevine.labels" . | nindent 4 }}
-    {{- with .Values.grafanaDashboard.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+    {{- include "grapevine.labelsWith" (list . .Values.grafanaDashboard.labels) | nindent 4 }}
   {{- with .Values.grafanaDashboard.annotations }}
   annotations:
     {{- toYaml . | nindent 4 }}

@@ -24,7 +24,7 @@ spec:
     - host: {{ . | quote }}
       http:
         paths:
-          - path: /
+          - path: {{ include "grapevine.contextPath" $ | default "/" | quote }}
             pathType: Prefix
             backend:
               service:

@@ -5,10 +5,7 @@ metadata:
   name: {{ include "grapevine.fullname" . }}
   namespace: {{ $.Release.Namespace | quote }}
   labels:
-    {{- include "grapevine.labels" . | nindent 4 }}
-    {{- with .Values.prometheusRule.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+    {{- include "grapevine.labelsWith" (list . .Values.prometheusRule.labels) | nindent 4 }}
 {{- /* The ServiceMonitor names the scrape job after the chart, or after nameOverride. */}}
 {{- $job := printf "job=%q" (include "grapevine.name" .) }}
 {{- /* The jobs of a pool that scales from zero are meant to wait without a worker. */}}

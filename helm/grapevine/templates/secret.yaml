@@ -1,18 +1,37 @@
-{{- if not .Values.existingSecret }}
-# The installation makes the keys, and upgrades keep them. Tools that only render the chart need existingSecret instead.
-{{- $kept := dig "data" dict (lookup "v1" "Secret" .Release.Namespace (include "grapevine.fullname" .) | default dict) }}
+{{- /*
+The keys belong to the data, and to no revision. So a hook makes their Secret if there is none, and Helm never changes or
+deletes it afterwards: not in an upgrade, a rollback or an uninstallation. Tools that only render the chart cannot look it
+up, and need existingSecret instead.
+*/}}
+{{- $name := include "grapevine.fullname" . }}
+{{- $present := lookup "v1" "Secret" .Release.Namespace $name | default dict }}
+{{- $annotations := dig "metadata" "annotations" dict $present }}
+{{- $isInRelease := eq (get $annotations "meta.helm.sh/release-name") .Release.Name }}
+{{- if and .Release.IsUpgrade $isInRelease (ne (get $annotations "helm.sh/resource-policy") "keep") }}
+{{- fail (printf "This upgrade would delete the keys that an earlier chart has made. Protect them, and upgrade again:\n\n  kubectl --namespace %s annotate secret %s helm.sh/resource-policy=keep\n" .Release.Namespace $name) }}
+{{- end }}
+{{- if not (or .Values.existingSecret $present) }}
 apiVersion: v1
 kind: Secret
 metadata:
-  name: {{ include "grapevine.fullname" . }}
-  namespace: {{ $.Release.Namespace | quote }}
+  name: {{ $name }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "grapevine.labels" . | nindent 4 }}
+  annotations:
+    helm.sh/hook: pre-install,pre-upgrade
+    helm.sh/resource-policy: keep
 data:
   # Full access over HTTP.
-  access-key: {{ get $kept "access-key" | default (randAlphaNum 32 | b64enc) }}
+  access-key: {{ randAlphaNum 32 | b64enc }}
   # Meters only, for Prometheus.
-  metrics-key: {{ get $kept "metrics-key" | default (randAlphaNum 32 | b64enc) }}
+  metrics-key: {{ randAlphaNum 32 | b64enc }}
   # A peer that has this secret is an administrator of the network.
-  network-secret: {{ get $kept "network-secret" | default (randAlphaNum 64 | b64enc) }}
+  network-secret: {{ randAlphaNum 64 | b64enc }}
+{{- else if not .Values.existingSecret }}
+{{- range list "access-key" "metrics-key" "network-secret" }}
+{{- if not (dig "data" . "" $present) }}
+{{- fail (printf "The Secret %s exists, but has no %s. Add a random text under that name, or set existingSecret." $name .) }}
+{{- end }}
+{{- end }}
 {{- end }}

@@ -5,10 +5,7 @@ metadata:
   name: {{ include "grapevine.fullname" . }}
   namespace: {{ $.Release.Namespace | quote }}
   labels:
-    {{- include "grapevine.labels" . | nindent 4 }}
-    {{- with .Values.serviceMonitor.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+    {{- include "grapevine.labelsWith" (list . .Values.serviceMonitor.labels) | nindent 4 }}
 spec:
   jobLabel: app.kubernetes.io/name
   podTargetLabels: [grapevine/pool]

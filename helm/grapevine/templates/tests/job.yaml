@@ -12,10 +12,7 @@ metadata:
   name: {{ include "grapevine.fullname" . }}-test
   namespace: {{ $.Release.Namespace | quote }}
   labels:
-    helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
-    app.kubernetes.io/name: {{ include "grapevine.name" . }}
-    app.kubernetes.io/instance: {{ .Release.Name }}
-    app.kubernetes.io/component: test
+    {{- include "grapevine.labelsWith" (list . (dict "app.kubernetes.io/component" "test")) | nindent 4 }}
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -35,10 +32,10 @@ spec:
       command: [/grapevine/probe]
       args:
         {{- if $echo }}
-        - /api/v1/jobs
+        - {{ include "grapevine.contextPath" . }}/api/v1/jobs
         - '{"type": "echo", "payload": {"greeting": "hello from helm test"}}'
         {{- else }}
-        - /api/v1/network
+        - {{ include "grapevine.contextPath" . }}/api/v1/network
         {{- end }}
       env:
         - name: HOST

@@ -681,6 +681,26 @@ def test_chart_loses_no_job_and_no_webhook(form, options):
     assert passed, "A step has a count that is not allowed. See the table above."
 
 
+def test_keys_outlive_a_rollback_and_the_release(options, cleanup):
+    if options.helm is None:
+        pytest.skip("This test changes kubectl's current cluster, so it runs only with --helm.")
+    release = Release("sqlite", options)
+    cleanup.callback(release.delete)
+    release.kubectl("create", "namespace", release.namespace)
+    release.values["requester"]["replicas"] = 0
+    release.apply_values()
+    patch = {"stringData": {"network-secret": secrets.token_hex(32)}}
+    release.kubectl("patch", "secret/grapevine", "--patch", json.dumps(patch))
+    keys = release.read("secret/grapevine", ".data")
+    release.values["commonLabels"] = {"team": "search"}
+    release.apply_values()
+    release.run("helm", "rollback", "grapevine")
+    assert release.read("secret/grapevine", ".data") == keys
+    release.run("helm", "uninstall", "grapevine")
+    release.apply_values()
+    assert release.read("secret/grapevine", ".data") == keys
+
+
 def install_for_trees(release):
     """Installs two requesters with PostgreSQL, a bucket and a node port for invitations, and one worker for trees."""
     release.kubectl("create", "namespace", release.namespace)

@@ -179,6 +179,62 @@ class HelmChartTest {
   }
 
   @Test
+  void secretBelongsToNoRevision() {
+    JsonNode annotations = one(helm.render(), "Secret").at("/metadata/annotations");
+    assertThat(annotations.path("helm.sh/hook").asString()).isEqualTo("pre-install,pre-upgrade");
+    assertThat(annotations.path("helm.sh/resource-policy").asString()).isEqualTo("keep");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"/, /, ''", "null, /, ''", "/work, /work, /work", "/a/b/, /a/b, /a/b"})
+  void ingressPathIsTheContextPathOfTheRequesters(String given, String routed, String context) {
+    List<JsonNode> objects =
+        helm.render("--set", "ingress.hosts={a.example},ingress.path=" + given);
+    JsonNode requester = one(objects, "StatefulSet");
+    assertThat(one(objects, "Ingress").at("/spec/rules/0/http/paths/0/path").asString())
+        .isEqualTo(routed);
+    assertThat(environment(requester, "SERVER_SERVLET_CONTEXTPATH")).isEqualTo(context);
+    assertThat(environment(pool(objects, "default"), "SERVER_SERVLET_CONTEXTPATH")).isEmpty();
+    assertThat(one(objects, "Pod").at("/spec/containers/0/args/0").asString())
+        .isEqualTo(context + "/api/v1/jobs");
+    // The management port has no context path.
+    assertThat(requester.findValues("httpGet"))
+        .map(probe -> probe.path("port").asString())
+        .containsOnly("management");
+  }
+
+  @ParameterizedTest
+  @MethodSource("ciValues")
+  void commonLabelsAreOnObjectsAndPodsOnly(Path values) {
+    for (JsonNode object : helm.render("--values=" + values, "--set=commonLabels.payer=search")) {
+      boolean hasPods = !object.at(POD).isMissingNode();
+      assertThat(object.at("/metadata/labels/payer").asString()).isEqualTo("search");
+      assertThat(object.at(POD_LABELS).has("payer")).isEqualTo(hasPods);
+      assertThat(object.findValues("payer")).as("%s", object).hasSize(hasPods ? 2 : 1);
+    }
+  }
+
+  @Test
+  void commonLabelsGiveWayToOtherLabels() {
+    JsonNode labels =
+        requester(
+                "commonLabels.app\\.kubernetes\\.io/name=other",
+                "commonLabels.payer=all",
+                "requester.podLabels.payer=own")
+            .at(POD_LABELS);
+    assertThat(labels.path("app.kubernetes.io/name").asString()).isEqualTo("grapevine");
+    assertThat(labels.path("payer").asString()).isEqualTo("own");
+  }
+
+  @Test
+  void digestPinsTheImageOfAllPods() {
+    String digest = "sha256:" + "a".repeat(64);
+    assertThat(helm.render("--set", "image.tag=1,image.digest=" + digest))
+        .flatMap(object -> object.findValuesAsString("image"))
+        .containsOnly("grapevine:1@" + digest);
+  }
+
+  @Test
   void peersKnowTheNamesOfTheirServiceAndReadTheConfiguration() {
     JsonNode peers =
         one(
