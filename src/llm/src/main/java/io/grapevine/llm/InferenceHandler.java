@@ -113,6 +113,11 @@ public final class InferenceHandler implements ReadinessReporter, PayloadInspect
   }
 
   @Override
+  public boolean hasNominalConcurrency() {
+    return true;
+  }
+
+  @Override
   public int concurrency() {
     return CONCURRENCY;
   }

@@ -40,4 +40,12 @@ public interface WorkCatalog {
   default JobOptions defaults(WorkType type) {
     return JobOptions.DEFAULTS;
   }
+
+  /**
+   * Whether the concurrency of a type's handler is a mere ceiling, which says nothing of the
+   * machine.
+   */
+  default boolean hasNominalConcurrency(WorkType type) {
+    return false;
+  }
 }

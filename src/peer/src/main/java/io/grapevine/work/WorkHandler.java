@@ -64,6 +64,13 @@ public interface WorkHandler {
     return true;
   }
 
+  /**
+   * Whether {@link #concurrency} is a mere ceiling, which the machine's slots in meters leave out.
+   */
+  default boolean hasNominalConcurrency() {
+    return false;
+  }
+
   /** The options that this handler declares for its jobs. */
   default DeclaredOptions options() {
     return DeclaredOptions.NONE;

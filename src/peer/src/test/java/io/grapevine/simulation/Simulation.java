@@ -720,7 +720,7 @@ final class Simulation {
       }
     }
     for (SimulatedPeer peer : network.peers()) {
-      Load load = peer.worker().load(0, 0);
+      Load load = peer.worker().load(0, 0, _ -> false);
       require(load.running() + load.reserved() == 0, "no slot is lost", peer, load);
     }
   }

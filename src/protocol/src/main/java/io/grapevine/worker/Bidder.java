@@ -127,21 +127,38 @@ final class Bidder {
 
   // Load
 
-  /**
-   * The load of the whole worker. Its slot count is the highest limit among the kinds of job that
-   * are running; see {@link Worker#load}.
-   */
-  Load load(double cpuShare, double memoryShare) {
-    int slots =
-        demands.values().stream()
-            .filter(each -> each.running > 0)
-            .mapToInt(each -> each.readiness.slots() > 0 ? each.readiness.slots() : limit(each))
-            .max()
-            .orElse(config.processors());
+  /** See {@link Worker#load}. */
+  Load load(double cpuShare, double memoryShare, Predicate<WorkType> isNominal) {
+    List<WorkType> pools =
+        config.concurrency().keySet().stream().map(capacity::poolOf).distinct().toList();
+    int real =
+        pools.stream()
+            .mapToInt(pool -> isNominal.test(pool) ? reportedSlots(pool) : slotsOf(pool))
+            .sum();
+    int slots = real > 0 ? real : pools.stream().mapToInt(capacity::limit).max().orElse(1);
     int running = sum(_ -> true, each -> each.running);
     int reserved = sum(_ -> true, each -> each.reserved);
     return new Load(
         running, reserved, Math.max(slots, running), rounded(cpuShare), rounded(memoryShare));
+  }
+
+  /**
+   * Jobs that need much of the machine, or a handler with a limit of its own, leave fewer slots.
+   */
+  private int slotsOf(WorkType pool) {
+    return demands.values().stream()
+        .filter(each -> each.running > 0 && capacity.areShared(each.type(), pool))
+        .mapToInt(each -> each.readiness.slots() > 0 ? each.readiness.slots() : limit(each))
+        .max()
+        .orElse(capacity.limit(pool));
+  }
+
+  private int reportedSlots(WorkType type) {
+    return demands.values().stream()
+        .filter(each -> each.type().equals(type))
+        .mapToInt(each -> each.readiness.slots())
+        .max()
+        .orElse(0);
   }
 
   /** How many such jobs the idle machine can run at once. */

@@ -118,14 +118,16 @@ public final class Worker {
   }
 
   /**
-   * How busy the worker is.
+   * How busy the worker is. Its slots are those of all its types together.
    *
    * @param cpu the share of the processors in use; a value outside 0 to 1 is replaced by the
    *     nearest
    * @param memory the share of the memory in use, also clamped to the range 0 to 1
+   * @param isNominal whether the limit of a type is a mere ceiling. Such a type adds only the slots
+   *     that its handler has reported, unless the worker has no others
    */
-  public Load load(double cpu, double memory) {
-    return bidder.load(cpu, memory);
+  public Load load(double cpu, double memory, Predicate<WorkType> isNominal) {
+    return bidder.load(cpu, memory, isNominal);
   }
 
   /** Whether no attempt is open and no result is kept for its requester. */

@@ -316,12 +316,12 @@ final class WorkerFixture {
 
   /** Slots that are held for requesters and not in use. */
   int held() {
-    return worker.load(0, 0).reserved();
+    return worker.load(0, 0, _ -> false).reserved();
   }
 
   /** Attempts that use a slot. */
   int runs() {
-    return worker.load(0, 0).running();
+    return worker.load(0, 0, _ -> false).running();
   }
 
   /** The only effect of this kind that the latest event had. */

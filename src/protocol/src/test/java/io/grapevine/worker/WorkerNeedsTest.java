@@ -93,7 +93,19 @@ class WorkerNeedsTest {
   void loadCountsTheJobsThatFit() {
     offer(REQUESTER, ECHO, 1, "cpus=2").start(1);
 
-    assertThat(fixture.worker.load(0, 0).slots()).isEqualTo(2);
+    assertThat(fixture.worker.load(0, 0, SCRAPE::equals).slots()).isEqualTo(2);
+    assertThat(fixture.worker.load(0, 0, _ -> false).slots()).isEqualTo(2 + 1_000);
+  }
+
+  @Test
+  void loadCountsSharedSlotsOnceAndNoNominalOnesFromTheStart() {
+    var limits = Map.of(ECHO, 64, new WorkType("a"), 0, new WorkType("b"), 0, new WorkType("c"), 3);
+    var pod = new WorkerFixture(Settings.worker(limits).processors(2).sharedSlots(16).config());
+
+    assertThat(pod.worker.load(0, 0, ECHO::equals).slots()).isEqualTo(16 + 3);
+    pod.offer(1).start(1);
+    assertThat(pod.worker.load(0, 0, ECHO::equals).slots()).isEqualTo(16 + 3);
+    assertThat(pod.worker.load(0, 0, _ -> true).slots()).isEqualTo(64);
   }
 
   private WorkerFixture offer(int requester, WorkType type, int jobs, String needs) {

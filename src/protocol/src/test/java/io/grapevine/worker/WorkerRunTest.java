@@ -273,9 +273,9 @@ class WorkerRunTest {
   @Test
   void loadIsAlwaysWithinItsRange() {
     Worker worker = WorkerFixture.withSlots(1).worker;
-    assertThat(worker.load(-1, 2).cpu()).isZero();
-    assertThat(worker.load(-1, 2).memory()).isEqualTo(1);
-    assertThat(worker.load(Double.NaN, Double.POSITIVE_INFINITY).cpu()).isZero();
+    assertThat(worker.load(-1, 2, _ -> false).cpu()).isZero();
+    assertThat(worker.load(-1, 2, _ -> false).memory()).isEqualTo(1);
+    assertThat(worker.load(Double.NaN, Double.POSITIVE_INFINITY, _ -> false).cpu()).isZero();
   }
 
   /** The results of a worker that keeps this many. */

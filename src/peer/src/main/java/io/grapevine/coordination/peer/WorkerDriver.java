@@ -44,6 +44,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -78,6 +79,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   /** The limit on slots that each handler named when it was last asked. */
   private final Map<WorkType, Integer> slotLimits = new HashMap<>();
 
+  private final Predicate<WorkType> isNominal;
   private Worker worker;
   private boolean draining;
 
@@ -98,7 +100,8 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     this.loop = loop;
     this.random = components.random();
     this.worker = new Worker(self, config, random);
-    this.latestLoad = worker.load(0, 0);
+    this.isNominal = components.catalog()::hasNominalConcurrency;
+    this.latestLoad = worker.load(0, 0, isNominal);
   }
 
   /**
@@ -183,7 +186,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
       replaceWorker(event, fault);
     }
     LoadProbe.Sample sample = probe.sample();
-    latestLoad = worker.load(sample.cpu(), sample.memory());
+    latestLoad = worker.load(sample.cpu(), sample.memory(), isNominal);
   }
 
   /**

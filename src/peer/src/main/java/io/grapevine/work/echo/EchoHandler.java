@@ -100,6 +100,11 @@ public final class EchoHandler implements WorkHandler {
   }
 
   @Override
+  public boolean hasNominalConcurrency() {
+    return true;
+  }
+
+  @Override
   public int concurrency() {
     return concurrency;
   }

@@ -123,6 +123,11 @@ public final class HandlerCatalog implements WorkCatalog {
   }
 
   @Override
+  public boolean hasNominalConcurrency(WorkType type) {
+    return handler(type).filter(WorkHandler::hasNominalConcurrency).isPresent();
+  }
+
+  @Override
   public String group(WorkType type, Content item) {
     try {
       return handler(type, PayloadInspector.class).map(handler -> handler.group(item)).orElse("");
