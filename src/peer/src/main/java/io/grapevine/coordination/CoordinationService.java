@@ -40,6 +40,9 @@ public interface CoordinationService {
    */
   Optional<Submission> upload(String client, Blob file);
 
+  /** Counts a refusal for an upload that has found no room, and so never became a submission. */
+  default void recordUploadWithoutRoom() {}
+
   /** Why a payload of so many bytes can never be accepted; empty if it can. */
   default Optional<Submission> refusalOfSize(long bytes) {
     return Optional.empty();

@@ -2,7 +2,6 @@ package io.grapevine.rest;
 
 import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Requires;
-import io.grapevine.rest.problem.Links;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import java.util.Arrays;
@@ -40,7 +39,7 @@ final class ProblemTypeController {
 
   record Kind(String type, String title, int status, String description) {
     static Kind of(ProblemType type) {
-      return new Kind(Links.to(type.uri()), type.title(), type.status(), type.description());
+      return new Kind(type.uri(), type.title(), type.status(), type.description());
     }
   }
 }

@@ -61,12 +61,12 @@ class ContextPathTest extends RestTest {
         "GET /work/api/v1/jobs?<x>",
         "DELETE /work/api/v1/jobs"
       })
-  void problemTypesLeadBelowTheContextPath(String line) throws Exception {
+  void problemTypesDoNotDependOnTheContextPath(String line) throws Exception {
     String answer = raw(line + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
 
     String type = answer.substring(answer.indexOf("\"type\":\"") + 8).split("\"", 2)[0];
-    assertThat(type).startsWith("/work/problems/");
-    assertThat(JSON.readTree(get(type).body()).path("type").asString("")).isEqualTo(type);
+    assertThat(type).startsWith("/problems/");
+    assertThat(JSON.readTree(get("/work" + type).body()).path("type").asString("")).isEqualTo(type);
   }
 
   @ParameterizedTest
@@ -108,8 +108,7 @@ class ContextPathTest extends RestTest {
                 .path("urls")
                 .findValuesAsString("url"))
         .containsExactlyInAnyOrder(path + "/v3/api-docs", path + "/v3/api-docs/work-types");
-    assertThat(get("/work/nowhere", proxy).body())
-        .contains("\"type\":\"" + path + "/problems/not-found\"");
-    assertThat(get("/work/error", proxy).body()).contains("\"type\":\"" + path + "/problems/");
+    assertThat(get("/work/nowhere", proxy).body()).contains("\"type\":\"/problems/not-found\"");
+    assertThat(get("/work/error", proxy).body()).contains("\"type\":\"/problems/");
   }
 }

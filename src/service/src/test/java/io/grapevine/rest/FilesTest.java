@@ -10,6 +10,8 @@ import io.grapevine.job.Content;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.data.Digest;
 import io.grapevine.service.GrapevineService;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -348,7 +350,12 @@ class FilesTest {
     assertThat(upload(BOB, first).statusCode()).isEqualTo(204);
     assertThat(upload(BOB, first).statusCode()).isEqualTo(204);
     succeeded(submit(BOB, "mirror", form(reference("a", first))));
+    Counter refusals =
+        peer.getBean(MeterRegistry.class)
+            .counter("grapevine.requests.refused", "reason", "over_quota");
+    double before = refusals.count();
     answer(upload(BOB, second), 429, "Problem");
+    await().until(() -> refusals.count() == before + 1);
     answer(submit(BOB, "mirror", form(file("a", "a", second))), 429, "Problem");
     assertThat(isMissing(BOB, second)).isTrue();
   }

@@ -13,6 +13,7 @@ import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.StoreAccessException;
+import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.loop.EventLoop;
@@ -203,7 +204,15 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   @Override
   public Optional<Submission> upload(String client, Blob file) {
-    return admission.upload(client, file);
+    Optional<Submission> refusal = admission.upload(client, file);
+    refusal.ifPresent(it -> listeners.notifyEach(each -> each.requestAnswered(it)));
+    return refusal;
+  }
+
+  @Override
+  public void recordUploadWithoutRoom() {
+    var refusal = new Submission.StorageUnavailable(StoreFault.FULL, Duration.ZERO);
+    listeners.notifyEach(each -> each.requestAnswered(refusal));
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.grapevine.rest.problem;
 
 import static java.util.Objects.requireNonNull;
 
+import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.machine.DiskException;
 import io.grapevine.coordination.machine.DiskFullException;
@@ -50,10 +51,7 @@ import org.springframework.web.method.annotation.MethodArgumentTypeMismatchExcep
 import org.springframework.web.servlet.mvc.method.annotation.ResponseEntityExceptionHandler;
 import org.springframework.web.util.DisconnectedClientHelper;
 
-/**
- * Turns every exception of a request into a problem. The type of a problem begins with the path at
- * which the client sees this service.
- */
+/** Turns every exception of a request into a problem. */
 @RestControllerAdvice
 final class ProblemAdvice extends ResponseEntityExceptionHandler {
   private static final Logger log = LoggerFactory.getLogger(ProblemAdvice.class);
@@ -74,6 +72,12 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
           Instant.class,
           "must be an RFC 3339 time, such as 2026-01-31T12:00:00Z");
 
+  private final CoordinationService service;
+
+  ProblemAdvice(CoordinationService service) {
+    this.service = service;
+  }
+
   @ExceptionHandler({
     ProblemException.class,
     HeapBudget.NoMemoryException.class,
@@ -84,6 +88,9 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
   })
   void refused(Exception cause, HttpServletRequest request, HttpServletResponse response)
       throws IOException {
+    if (cause instanceof DiskFullException) {
+      service.recordUploadWithoutRoom();
+    }
     ProblemWriter.write(request, response, refusal(cause));
   }
 
@@ -145,9 +152,7 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
     headers.forEach((name, values) -> response.setHeader(name, String.join(", ", values)));
     try {
       ProblemWriter.write(
-          exchange.getRequest(),
-          response,
-          problemOf(cause, status.value(), exchange.getRequest().getRequestURI()));
+          response, problemOf(cause, status.value(), exchange.getRequest().getRequestURI()));
     } catch (IOException gone) {
       log.debug("the client left before its problem was sent", gone);
     }

@@ -1,8 +1,6 @@
 package io.grapevine.rest.problem;
 
 import java.io.IOException;
-import java.util.Arrays;
-import org.apache.catalina.Context;
 import org.apache.catalina.connector.Request;
 import org.apache.catalina.connector.Response;
 import org.apache.catalina.valves.ErrorReportValve;
@@ -17,15 +15,6 @@ import org.jspecify.annotations.Nullable;
 public final class ProblemErrorReportValve extends ErrorReportValve {
   private static final Log log = LogFactory.getLog(ProblemErrorReportValve.class);
 
-  /** The path of the host's only web application, to which a rejected request may not be mapped. */
-  private String contextPath() {
-    return Arrays.stream(getContainer().findChildren())
-        .filter(Context.class::isInstance)
-        .map(child -> ((Context) child).getServletContext().getContextPath())
-        .findFirst()
-        .orElse("");
-  }
-
   @Override
   protected void report(Request request, Response response, @Nullable Throwable cause) {
     int status = response.getStatus();
@@ -33,7 +22,7 @@ public final class ProblemErrorReportValve extends ErrorReportValve {
       return;
     }
     try {
-      ProblemWriter.write(response, Problems.below(Problems.ofStatus(status), contextPath()));
+      ProblemWriter.write(response, status);
       response.finishResponse();
     } catch (IOException gone) {
       log.debug("the client left before its error was sent", gone);

@@ -37,18 +37,12 @@ public final class ProblemWriter {
         && !response.containsHeader(HttpHeaders.WWW_AUTHENTICATE)) {
       response.setHeader(HttpHeaders.WWW_AUTHENTICATE, "Bearer");
     }
-    write(request, response, cause.problem());
+    write(response, cause.problem());
   }
 
   /** Answers an error of which only the status is known. */
-  public static void write(HttpServletRequest request, HttpServletResponse response, int status)
-      throws IOException {
-    write(request, response, Problems.ofStatus(status));
-  }
-
-  static void write(HttpServletRequest request, HttpServletResponse response, ProblemDetail problem)
-      throws IOException {
-    write(response, Problems.below(problem, request.getContextPath()));
+  public static void write(HttpServletResponse response, int status) throws IOException {
+    write(response, Problems.ofStatus(status));
   }
 
   static void write(HttpServletResponse response, ProblemDetail problem) throws IOException {

@@ -37,14 +37,4 @@ final class Problems {
               : "The request is malformed. Check its method, target and headers.";
     };
   }
-
-  /**
-   * Begins the type of a problem with the path at which the client sees this service.
-   *
-   * @param path the path of the service, such as {@code /work}; empty if the service is at the root
-   */
-  static ProblemDetail below(ProblemDetail problem, String path) {
-    problem.setType(URI.create(path + problem.getType()));
-    return problem;
-  }
 }

@@ -33,6 +33,6 @@ final class ProblemErrorController implements ErrorController {
       // Tomcat reports malformed chunked encoding as a 500, although it is the client's error.
       status = 400;
     }
-    ProblemWriter.write(request, response, status);
+    ProblemWriter.write(response, status);
   }
 }
