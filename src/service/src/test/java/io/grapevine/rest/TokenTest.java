@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JOSEObjectType;
 import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.JWSHeader;
 import com.nimbusds.jose.crypto.RSASSASigner;
@@ -20,6 +21,7 @@ import java.net.InetSocketAddress;
 import java.net.http.HttpResponse;
 import java.time.Instant;
 import java.util.Date;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -27,6 +29,8 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 
@@ -109,15 +113,32 @@ class TokenTest extends RestTest {
     problem(get("/api/v1/session"), 401, "unauthenticated", "Key needed");
   }
 
+  @ParameterizedTest
+  @CsvSource({"JWT, 200", "at+jwt, 200", "application/at+JWT, 200", "logout+jwt, 401"})
+  void tokenMustHaveTheTypeOfAnAccessToken(String type, int status) throws Exception {
+    up = true;
+    var header = new JOSEObjectType(type);
+
+    assertThat(with(token(header, key, "grapevine", "read", 60)).statusCode()).isEqualTo(status);
+    assertThat(with(token(header, key, "another", "read", 60)).statusCode()).isEqualTo(401);
+    assertThat(with(token(header, key, "grapevine", "read", -3600)).statusCode()).isEqualTo(401);
+  }
+
   private HttpResponse<String> with(String token) throws IOException, InterruptedException {
     return get("/api/v1/session", "Authorization", "Bearer " + token);
   }
 
   private static String token(RSAKey signer, String audience, String scope, int seconds)
       throws JOSEException {
+    return token(null, signer, audience, scope, seconds);
+  }
+
+  private static String token(
+      @Nullable JOSEObjectType type, RSAKey signer, String audience, String scope, int seconds)
+      throws JOSEException {
     SignedJWT token =
         new SignedJWT(
-            new JWSHeader.Builder(JWSAlgorithm.RS256).keyID("one").build(),
+            new JWSHeader.Builder(JWSAlgorithm.RS256).type(type).keyID("one").build(),
             new JWTClaimsSet.Builder()
                 .issuer(address())
                 .subject("alice")

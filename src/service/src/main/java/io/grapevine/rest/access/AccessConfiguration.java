@@ -14,6 +14,7 @@ import org.springframework.security.config.annotation.web.configurers.AbstractHt
 import org.springframework.security.config.http.SessionCreationPolicy;
 import org.springframework.security.config.observation.SecurityObservationSettings;
 import org.springframework.security.oauth2.jwt.JwtDecoder;
+import org.springframework.security.oauth2.jwt.JwtTypeValidator;
 import org.springframework.security.oauth2.server.resource.authentication.JwtAuthenticationConverter;
 import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.security.web.authentication.AnonymousAuthenticationFilter;
@@ -48,6 +49,16 @@ class AccessConfiguration {
       ObjectProvider<JwtAuthenticationConverter> converter) {
     return new KeyCheck(
         access, issuer.getIfAvailable(), converter.getIfAvailable(JwtAuthenticationConverter::new));
+  }
+
+  /**
+   * By default Spring Security refuses the type that RFC 9068 section 2.1 gives an access token.
+   */
+  @Bean
+  JwtTypeValidator tokenTypes() {
+    var types = new JwtTypeValidator("JWT", "at+jwt", "application/at+jwt");
+    types.setAllowEmpty(true);
+    return types;
   }
 
   /**
