@@ -1772,6 +1772,63 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /api/v1/rewards:
+    get:
+      operationId: listRewards
+      tags: [ledger]
+      summary: List what each payee has earned in each month
+      description: >-
+        The exact sums for the jobs of this peer's store, including those that were deleted. A job counts in the month in
+        which it has ended. The oldest month comes first.
+      security: [{key: [read]}]
+      parameters:
+        - $ref: "#/components/parameters/Month"
+        - name: limit
+          in: query
+          description: Most items.
+          schema: {type: integer, format: int32, default: 50, maximum: 1000, minimum: 1}
+        - name: cursor
+          in: query
+          description: The nextCursor of the previous page.
+          schema: {type: string}
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/RewardPage"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/rewards.csv:
+    get:
+      operationId: exportRewards
+      tags: [ledger]
+      summary: Export the rewards as CSV
+      description: All pages of listRewards in one file. A name that a spreadsheet would run as a formula gets an apostrophe in front.
+      security: [{key: [read]}]
+      parameters:
+        - $ref: "#/components/parameters/Month"
+      responses:
+        "200":
+          description: OK
+          content:
+            text/csv:
+              schema: {type: string}
+              example: |
+                month,kind,id,name,reward
+                2030-01,POOL,"gpus","",1250
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/outcomes/envelopes/{number}:
     get:
       operationId: getOutcomeEnvelope
@@ -2042,6 +2099,11 @@ components:
       in: query
       description: Most items in the page.
       schema: {type: integer, format: int32, default: 50, maximum: 1000, minimum: 1}
+    Month:
+      name: month
+      in: query
+      description: A month in UTC, such as 2030-01, or the word earlier. By default, all months are included.
+      schema: {type: string, pattern: "^([0-9]{4}-(0[1-9]|1[0-2])|earlier)$"}
     Prefer:
       name: Prefer
       in: header
@@ -4148,11 +4210,32 @@ components:
           type: integer
           format: int64
           description: Bytes of all results.
-        reward:
-          type: integer
-          format: int64
-          description: The exact sum of the rewards for the jobs of this peer's store, including those that were deleted.
-      required: [jobs, name, payloadSize, peerId, resultSize, reward, runTime]
+      required: [jobs, name, payloadSize, peerId, resultSize, runTime]
+
+    Reward:
+      type: object
+      description: What one payee has earned in one month. The kind and the id together identify the payee.
+      properties:
+        month: {type: string, description: "The month in UTC, or the word earlier for the sums from before months were kept."}
+        kind:
+          type: string
+          description: How the workers were admitted. The deployment is the peers that have the cluster's secret, or the instances of the application.
+          x-extensible-enum: [DEPLOYMENT, MACHINE, POOL]
+        id: {type: string, description: "The peer id of a machine, or the name of a pool. It is empty for the deployment."}
+        name: {type: [string, "null"], description: "The name that a machine has last given itself, which any other can take too."}
+        reward: {type: integer, format: int64}
+      required: [id, kind, month, name, reward]
+
+    RewardPage:
+      type: object
+      description: Sums of rewards, the oldest month first.
+      properties:
+        items: {type: array, items: {$ref: "#/components/schemas/Reward"}}
+        nextCursor:
+          type: [string, "null"]
+          description: The cursor for the next page; null on the last one.
+      required: [items, nextCursor]
+      example: {items: [{month: "2030-01", kind: POOL, id: gpus, name: null, reward: 1250}], nextCursor: null}
 
     WorkTotalPage:
       type: object
@@ -4165,7 +4248,7 @@ components:
       required: [items, nextCursor]
       example:
         {items: [{peerId: "12D3KooWN5A9Nh9WaP8Covr5KB1Y9CuMNtfBBrtNreaiRpMQn2EG", name: worker-1, jobs: 6,
-        runTime: "PT0.093997774S", payloadSize: 133, resultSize: 133, reward: 0}], nextCursor: null}
+        runTime: "PT0.093997774S", payloadSize: 133, resultSize: 133}], nextCursor: null}
 
     WorkType:
       type: object

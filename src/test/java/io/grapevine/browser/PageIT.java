@@ -299,8 +299,10 @@ class PageIT extends PageFixture {
     browser.see("summarise 0 0 0 0");
     browser.see("1 succeeded, 0 failed");
     browser.textOf("[data-key=summarise] .chart i");
-    browser.open(page("studio") + "#/outcomes");
-    browser.see("reward 7");
+    browser.open(page("studio") + "#/rewards");
+    browser.see(" 7 12D3Koo");
+    browser.select(".filters select", "earlier");
+    browser.see("Nothing was earned");
   }
 
   @Test

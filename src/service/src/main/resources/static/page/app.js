@@ -13,12 +13,13 @@ import { network } from './network.js';
 import * as outcomes from './outcomes.js';
 import { problem, tick } from './parts.js';
 import * as queues from './queues.js';
+import * as rewards from './rewards.js';
 import { current, link } from './router.js';
 import * as schedules from './schedules.js';
 import * as submit from './submit.js';
 
 /** By the first part of the address; those of one thing have its id as the second. */
-const VIEWS = new Map(Object.entries({ jobs, queues, schedules, new: submit, outcomes, add }));
+const VIEWS = new Map(Object.entries({ jobs, queues, schedules, new: submit, outcomes, rewards, add }));
 const VIEWS_OF_ONE = new Map(Object.entries({ jobs: job, machines: machine }));
 const PAGES = [
   ['', 'Machines'],
@@ -26,6 +27,7 @@ const PAGES = [
   ['queues', 'Queues'],
   ['schedules', 'Schedules'],
   ['outcomes', 'Outcomes'],
+  ['rewards', 'Rewards'],
 ];
 const LOGIN = '#login=';
 

@@ -44,7 +44,6 @@ export async function show({ element, id, signal, may }) {
             'Work done',
             h('a', { href: link('outcomes', { worker: id }) }, `${count(total.jobs)} jobs, ${span(milliseconds(total.runTime))}`),
           ]),
-        ...seen.totals.filter(total => total.peerId === id && total.reward > 0).map(total => ['Reward', count(total.reward)]),
       ]),
       seen.jobs.length > 0 && [
         h('div', { class: 'heading' }, h('h2', null, 'Its latest jobs from here'), h('a', { href: link('jobs', { worker: id }) }, 'All')),

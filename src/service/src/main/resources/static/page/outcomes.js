@@ -129,7 +129,7 @@ function bars(all) {
               { href: link('outcomes', { worker: total.peerId }) },
               h('span', { class: 'name' }, peerName(total.name, total.peerId)),
               h('span', { class: 'track', 'aria-hidden': 'true' }, h('i', { style: { '--share': milliseconds(total.runTime) / most } })),
-              h('span', { class: 'number' }, `${count(total.jobs)} done`, total.reward > 0 && [h('br'), `reward ${count(total.reward)}`]),
+              h('span', { class: 'number' }, `${count(total.jobs)} done`),
               h('span', { class: 'number' }, span(milliseconds(total.runTime))),
               h('span', { class: 'number wide' }, bytes(total.resultSize)),
             ),

@@ -2,8 +2,7 @@ package io.grapevine.coordination;
 
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.WorkType;
-import io.grapevine.ledger.WorkRole;
-import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.membership.Payee;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -106,6 +105,19 @@ public interface Queues {
    */
   void setDefaults(WorkType type, Defaults defaults);
 
-  /** The sums of the rewards for all jobs that this store has ever had. */
-  Map<PeerId, Long> rewards(WorkRole by);
+  /**
+   * What one payee has earned with the jobs of this store that ended in one month.
+   *
+   * @param month the month in UTC, such as {@code 2030-01}; empty for the time before months were
+   *     kept
+   */
+  record Earnings(String month, Payee payee, long reward) {}
+
+  /**
+   * Lists the earnings in the order of their months and payees.
+   *
+   * @param month the only month to list, or null for all
+   * @param after the last entry of the previous page, whose reward does not matter, or null
+   */
+  List<Earnings> rewards(@Nullable String month, @Nullable Earnings after, int limit);
 }

@@ -4,6 +4,7 @@ import static io.grapevine.storage.jobs.JobStores.storageOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.coordination.Queues.Earnings;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
@@ -12,7 +13,6 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Priority;
 import io.grapevine.job.selection.SelectionPolicy;
-import io.grapevine.ledger.WorkRole;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.jobs.JobStores;
@@ -145,8 +145,11 @@ class BatchAuditTest {
 
         assertThat(client.finished(batch).status()).isEqualTo(JobStatus.SUCCEEDED);
         assertThat(all()).hasSizeGreaterThan(400);
-        assertThat(storageOf(store).queues().rewards(WorkRole.REQUESTER))
-            .isEqualTo(Map.of(identity.peerId(), 3L * 400));
+        assertThat(
+                storageOf(store).queues().rewards(null, null, 10).stream()
+                    .mapToLong(Earnings::reward)
+                    .sum())
+            .isEqualTo(3L * 400);
       }
     }
   }

@@ -543,7 +543,7 @@ final class Safety {
         observed(sent.assignment().attempt().job()).runs--;
       }
     }
-    Load load = worker.worker().load(0, 0);
+    Load load = worker.worker().load(0, 0, _ -> false);
     if (load.running() >= worker.slots()) {
       fullUntil.put(worker, Instant.MAX);
     } else if (Instant.MAX.equals(fullUntil.get(worker))) {

@@ -80,6 +80,6 @@ final class WaitCheck {
   }
 
   private static boolean isRunning(SimulatedPeer worker) {
-    return worker.isHealthy() && worker.worker().load(0, 0).running() > 0;
+    return worker.isHealthy() && worker.worker().load(0, 0, _ -> false).running() > 0;
   }
 }

@@ -7,12 +7,17 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.HttpServer;
 import io.grapevine.coordination.Cron;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.ScheduleService;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.service.GrapevineService;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.TestSql;
 import io.grapevine.testing.FakeCoordinationService.Peers;
+import io.grapevine.testing.JobSamples;
 import io.grapevine.work.WorkResult;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -31,6 +36,7 @@ import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -684,7 +690,7 @@ class JobQueueTest {
   }
 
   @Test
-  void rewardOfAQueueShowsInOutcomesAndTotals() {
+  void rewardOfAQueueShowsInOutcomesAndRewards() {
     call(ADA, "PUT", "queues/echo", "{'reward':7}", 403);
     call(ADMIN, "PUT", "queues/echo", "{'reward':7}", 200);
     assertThat(text(call(ADMIN, "PUT", "queues/echo", "{}", 200), "/reward")).isEqualTo("7");
@@ -698,12 +704,44 @@ class JobQueueTest {
               assertThat(values(get("outcomes", "OutcomePage"), "reward")).contains("7");
             });
 
-    for (String role : List.of("worker", "requester")) {
-      JsonNode totals = get("outcomes/totals?by=" + role, "WorkTotalPage");
-      assertThat(totals.at("/items/0/reward").asLong()).isPositive().matches(sum -> sum % 7 == 0);
-    }
+    JsonNode rewards = get("rewards", "RewardPage");
+    assertThat(rewards.path("items"))
+        .filteredOn(
+            it -> text(it, "/kind").equals("MACHINE") && !text(it, "/month").equals("earlier"))
+        .isNotEmpty()
+        .map(it -> it.path("reward").asLong())
+        .allMatch(sum -> sum > 0 && sum % 7 == 0);
     assertThat(text(call(ADMIN, "PUT", "queues/echo", "{'reward':0}", 200), "/reward"))
         .isEqualTo("0");
+  }
+
+  @Test
+  void rewardsComeInPagesButTheirCsvIsComplete() {
+    PeerId machine = JobSamples.peer(1);
+    peer.getBean(PeerNames.class).heard(machine, "=1+1", null);
+    String insert =
+"""
+INSERT INTO rewards SELECT '9000-01', 'POOL:a.b-' || value, 'one', value FROM json_each('%2$s')
+UNION ALL VALUES ('', 'MACHINE:%1$s', 'one', 1), ('', 'MACHINE:%1$s', 'other', 2)
+"""
+            .formatted(machine, IntStream.rangeClosed(1000, 2000).boxed().toList());
+    peer.getBean(Database.class)
+        .writer()
+        .call(rows -> rows.execute(TestSql.of(rows, insert)))
+        .join();
+
+    String cursor = text(get("rewards?month=9000-01&limit=1000", "RewardPage"), "/nextCursor");
+    JsonNode last = get("rewards?limit=1&cursor=" + cursor, "RewardPage");
+    assertThat(values(last, "id")).containsExactly("a.b-2000");
+    assertThat(last.path("nextCursor").isNull()).isTrue();
+    assertThat(send(ADA, "GET", "rewards.csv?month=9000-01", "").body().lines())
+        .hasSize(1 + 1_001)
+        .doesNotHaveDuplicates()
+        .endsWith("9000-01,POOL,\"a.b-2000\",\"\",2000");
+    assertThat(send(ADA, "GET", "rewards.csv?month=earlier", "").body())
+        .isEqualTo("month,kind,id,name,reward\r\nearlier,MACHINE,\"%s\",\"'=1+1\",3\r\n", machine);
+    call(ADA, "GET", "rewards.csv?month=2030-13", "", 400);
+    call(ADA, "GET", "rewards?cursor=POOL", "", 400);
   }
 
   @Test

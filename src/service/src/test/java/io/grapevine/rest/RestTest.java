@@ -10,8 +10,6 @@ import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.coordination.peer.Schedules;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeLedger;
-import io.grapevine.ledger.WorkRole;
-import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.access.LoginStore;
 import io.grapevine.starter.PeerAutoConfiguration;
 import io.grapevine.storage.sql.Database;
@@ -200,8 +198,8 @@ public abstract class RestTest {
         public void setReward(WorkType type, long reward) {}
 
         @Override
-        public Map<PeerId, Long> rewards(WorkRole by) {
-          return Map.of();
+        public List<Earnings> rewards(@Nullable String month, @Nullable Earnings after, int limit) {
+          return List.of();
         }
       };
     }

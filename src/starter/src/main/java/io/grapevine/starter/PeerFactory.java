@@ -318,7 +318,7 @@ final class PeerFactory {
   }
 
   private SqlBackend openBackend(Persistence persistence, PeerId self) {
-    SqlBackend backend = persistence.jobs(self);
+    SqlBackend backend = persistence.jobs(self, membership::payeeOf);
     try {
       backend.requireOneNetwork(membership.keys().stream().map(PreSharedKey::fingerprint).toList());
     } catch (StoreException foreign) {

@@ -4,6 +4,7 @@ import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.ResultStore;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.membership.Payee;
 import io.grapevine.network.PeerPermissions;
 import io.grapevine.network.wire.OutcomeCodec;
 import io.grapevine.starter.settings.JobProperties;
@@ -21,6 +22,7 @@ import io.grapevine.storage.sql.StoreException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Function;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -108,8 +110,8 @@ record Persistence(Database database, JobStoreConfig jobsKept, int outcomesKept)
         Database.open(DatabaseConfig.of(Database.MEMORY)), jobsKept, outcomesKept);
   }
 
-  SqlBackend jobs(PeerId self) {
-    return SqlBackend.open(database, self, jobsKept, database.clock());
+  SqlBackend jobs(PeerId self, Function<PeerId, Payee> payees) {
+    return SqlBackend.open(database, self, jobsKept, database.clock(), payees);
   }
 
   OutcomeLedger ledger(PeerPermissions permissions) {

@@ -15,6 +15,7 @@ import io.grapevine.limits.BoundedMap;
 import io.grapevine.membership.Invitation;
 import io.grapevine.membership.MemberList;
 import io.grapevine.membership.MembershipException;
+import io.grapevine.membership.Payee;
 import io.grapevine.membership.Rights;
 import io.grapevine.membership.Statement;
 import io.grapevine.network.wire.MemberVerdict;
@@ -186,6 +187,16 @@ abstract sealed class ListedMembership implements Membership
     return delegates.containsKey(peer)
         ? Optional.of(Rights.FULL)
         : list.rightsOf(peer).or(() -> list.rightsOf(entryOf(peer)));
+  }
+
+  @Override
+  public Payee payeeOf(PeerId worker) {
+    return delegates.containsKey(worker)
+        ? Payee.DEPLOYMENT
+        : rightsOf(worker)
+            .filter(Rights::isPool)
+            .map(it -> Payee.pool(it.pool()))
+            .orElseGet(() -> Payee.machine(worker));
   }
 
   /** The id under which a peer is on the list, which is that of its pool if it has one. */

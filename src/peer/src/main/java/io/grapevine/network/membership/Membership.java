@@ -10,6 +10,7 @@ import io.grapevine.libp2p.pnet.PrivateNetwork;
 import io.grapevine.membership.MemberList;
 import io.grapevine.membership.MembershipException;
 import io.grapevine.membership.NetworkMembers;
+import io.grapevine.membership.Payee;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.InstantSource;
@@ -79,6 +80,13 @@ public sealed interface Membership extends PrivateNetwork, NetworkMembers
     return new ClusterMembership(secret, store, clock);
   }
 
+  /** The number of machines and pools that were invited to the network with this stored state. */
+  static long invitedTo(byte[] state) throws IOException {
+    MemberList list = MembershipFile.parse(state).list();
+    return list.pools().size()
+        + list.members().stream().filter(it -> !list.hasDelegates(it)).count();
+  }
+
   /** Takes the names of peers from the first directory that it is given. */
   void useNames(PeerNames known);
 
@@ -109,6 +117,11 @@ public sealed interface Membership extends PrivateNetwork, NetworkMembers
   /** The addresses that this peer had when it last met a member, if it has lost all of them. */
   default List<Multiaddr> formerAddresses() {
     return List.of();
+  }
+
+  /** Who is paid for the work of a peer that is connected, or was a moment ago. Never waits. */
+  default Payee payeeOf(PeerId worker) {
+    return Payee.machine(worker);
   }
 
   /** Whether this peer knows that an administrator removed it. */

@@ -2,6 +2,7 @@ package io.grapevine.storage.jobs;
 
 import static io.grapevine.limits.Comparables.min;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.coordination.Caller;
@@ -25,6 +26,7 @@ import io.grapevine.job.Outcome;
 import io.grapevine.job.ReaderName;
 import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.membership.Payee;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import io.grapevine.scheduler.queue.Lanes;
@@ -43,6 +45,8 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.time.YearMonth;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -55,6 +59,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -92,9 +97,11 @@ final class JobTables {
   private final Statements sql;
   private final BlobStore blobs;
   final SqlJobFiles files;
+  private final Function<PeerId, Payee> payees;
   private final WriteBatch.ListWrite<Insertion> insertAll = this::insertAll;
 
-  JobTables(PeerId self, Database database, InstantSource clock) {
+  JobTables(PeerId self, Database database, InstantSource clock, Function<PeerId, Payee> payees) {
+    this.payees = payees;
     this.clock = clock;
     this.self = self;
     this.database = database;
@@ -241,7 +248,8 @@ final class JobTables {
               .with("parent", job.parent())
               .with("requester", self)
               .with("due", null)
-              .with("retry_of", job.isBatch() ? null : job.options().retryOf()));
+              .with("retry_of", job.isBatch() ? null : job.options().retryOf())
+              .with("payee", null));
     }
     for (JobId predecessor : job.options().predecessors()) {
       batch.add(sql("insert_link").with("predecessor", predecessor).with("job", id));
@@ -427,7 +435,8 @@ final class JobTables {
               .with("parent", job.spec().parent())
               .with("requester", self)
               .with("due", clock.instant())
-              .with("retry_of", null));
+              .with("retry_of", null)
+              .with("payee", payeeOf(job.worker())));
     } else if (backoff != null) {
       // The backoff counts from now, by the store's clock.
       boolean waits = backoff.isPositive() || job.status() == JobStatus.SCHEDULED;
@@ -452,11 +461,19 @@ final class JobTables {
       batch.add(
           sql("add_rewards")
               .with("id", job.id())
-              .with("worker", String.valueOf(outcome.worker()))
+              .with(
+                  "month",
+                  YearMonth.from(requireNonNull(job.finishedAt()).atOffset(ZoneOffset.UTC))
+                      .toString())
+              .with("payee", payeeOf(outcome.worker()))
               .with("requester", self)
               .with("reward", outcome.reward()));
     }
     freeUniqueKey(batch, job);
+  }
+
+  private @Nullable String payeeOf(@Nullable PeerId worker) {
+    return worker == null ? null : payees.apply(worker).toText();
   }
 
   void lockUniqueKeys(WriteBatch batch) throws SQLException {

@@ -11,6 +11,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.membership.Payee;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Notifications;
@@ -18,6 +19,7 @@ import io.grapevine.storage.sql.StoreException;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,11 +53,16 @@ public final class SqlBackend implements AutoCloseable {
   private final SqlJobStore jobs;
   private volatile @Nullable ParentWatch parents;
 
-  private SqlBackend(PeerId self, Database database, JobStoreConfig config, InstantSource clock) {
+  private SqlBackend(
+      PeerId self,
+      Database database,
+      JobStoreConfig config,
+      InstantSource clock,
+      Function<PeerId, Payee> payees) {
     this.self = self;
     this.database = database;
     this.clock = clock;
-    this.tables = new JobTables(self, database, clock);
+    this.tables = new JobTables(self, database, clock, payees);
     this.lease = new Lease(self, database, config);
     this.counts = new QueueCounts(tables, database);
     this.queues = new SqlQueues(database, counts, clock, this::wake);
@@ -85,8 +92,12 @@ public final class SqlBackend implements AutoCloseable {
    * @throws StoreException if the database does not work
    */
   public static SqlBackend open(
-      Database database, PeerId self, JobStoreConfig config, InstantSource clock) {
-    SqlBackend backend = new SqlBackend(self, database, config, clock);
+      Database database,
+      PeerId self,
+      JobStoreConfig config,
+      InstantSource clock,
+      Function<PeerId, Payee> payees) {
+    SqlBackend backend = new SqlBackend(self, database, config, clock, payees);
     backend.lease.register();
     backend.retention.start();
     return backend;

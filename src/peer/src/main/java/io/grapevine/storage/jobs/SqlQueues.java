@@ -1,13 +1,13 @@
 package io.grapevine.storage.jobs;
 
+import static java.util.Objects.requireNonNullElse;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.grapevine.coordination.Queues;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.StartBudget;
 import io.grapevine.job.WorkType;
-import io.grapevine.ledger.WorkRole;
-import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.membership.Payee;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Sql;
@@ -261,13 +261,22 @@ final class SqlQueues implements Queues {
   }
 
   @Override
-  public Map<PeerId, Long> rewards(WorkRole by) {
-    var query =
+  public List<Earnings> rewards(@Nullable String month, @Nullable Earnings after, int limit) {
+    Sql page =
+        sql.get("rewards")
+            .with("after_month", requireNonNullElse(month, after == null ? "" : after.month()))
+            .with("after_payee", after == null ? "" : after.payee().toText())
+            .with("last_month", requireNonNullElse(month, "9999-12"))
+            .with("limit", limit);
+    return StoreFailures.read(
         database.query(
-            sql.get(by == WorkRole.WORKER ? "rewards_by_worker" : "rewards_by_requester"),
-            (row, _) -> Map.entry(Columns.peer(row, "peer"), row.getLong("total")));
-    return StoreFailures.read(query::list).stream()
-        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+                page,
+                (row, _) ->
+                    new Earnings(
+                        row.getString("month"),
+                        Payee.parse(row.getString("payee")),
+                        row.getLong("total")))
+            ::list);
   }
 
   private void change(WorkType type, Sql update) {

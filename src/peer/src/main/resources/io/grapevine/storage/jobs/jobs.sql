@@ -102,10 +102,10 @@ WHERE id = :id AND owner = :owner
 
 -- name: insert_fan_out
 -- It adds a row for a job with a list of its own, and for the retry of a parent that has kept its list.
-INSERT INTO ${schema}.fan_outs (job, root, depth, requester, wake_at)
+INSERT INTO ${schema}.fan_outs (job, root, depth, requester, wake_at, payee)
 SELECT id, coalesce((SELECT root FROM ${schema}.fan_outs WHERE job = given.parent), id),
-  1 + coalesce((SELECT depth FROM ${schema}.fan_outs WHERE job = given.parent), 0), given.requester, given.due
-FROM ${rows id bytea, parent bytea, requester text, due bigint, retry_of bytea}
+  1 + coalesce((SELECT depth FROM ${schema}.fan_outs WHERE job = given.parent), 0), given.requester, given.due, given.payee
+FROM ${rows id bytea, parent bytea, requester text, due bigint, retry_of bytea, payee text}
 WHERE retry_of IS NULL OR (SELECT reusable FROM ${schema}.fan_outs WHERE job = given.retry_of) = 1
 ON CONFLICT DO NOTHING
 
@@ -114,10 +114,11 @@ UPDATE ${schema}.fan_outs SET wake_at = :wake_at, version = version + 1 WHERE jo
 
 -- name: add_rewards
 -- It runs before finish_job, so a commit that is repeated finds its jobs finished and adds nothing.
-INSERT INTO ${schema}.rewards (worker, requester, reward)
-SELECT worker, requester, sum(reward) FROM ${rows id bytea, worker text, requester text, reward bigint}
-WHERE (SELECT outcome IS NULL FROM ${schema}.jobs WHERE id = given.id ${forUpdate}) GROUP BY worker, requester
-ON CONFLICT (worker, requester) DO UPDATE SET reward = rewards.reward + excluded.reward
+INSERT INTO ${schema}.rewards (month, payee, requester, reward)
+SELECT month, coalesce((SELECT payee FROM ${schema}.fan_outs WHERE job = given.id), given.payee), requester, sum(reward)
+FROM ${rows id bytea, month text, payee text, requester text, reward bigint}
+WHERE (SELECT outcome IS NULL FROM ${schema}.jobs WHERE id = given.id ${forUpdate}) GROUP BY 1, 2, 3
+ON CONFLICT (month, payee, requester) DO UPDATE SET reward = rewards.reward + excluded.reward
 
 -- name: give_back
 -- The job keeps its due_at, and so its place in its lane. Without a time to wake up, it waits until it expires.

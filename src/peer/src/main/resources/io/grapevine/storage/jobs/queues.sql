@@ -41,11 +41,9 @@ UPDATE ${schema}.queues SET reward = :reward WHERE type = :type
 UPDATE ${schema}.queues SET attempt_timeout = :attempt_timeout, max_attempts = :max_attempts, backoff_initial = :backoff_initial,
   backoff_max = :backoff_max WHERE type = :type
 
--- name: rewards_by_worker
-SELECT worker AS peer, sum(reward) AS total FROM ${schema}.rewards GROUP BY worker
-
--- name: rewards_by_requester
-SELECT requester AS peer, sum(reward) AS total FROM ${schema}.rewards GROUP BY requester
+-- name: rewards
+SELECT month, payee, sum(reward) AS total FROM ${schema}.rewards WHERE (month, payee) > (:after_month, :after_payee) AND month <= :last_month
+GROUP BY month, payee ORDER BY month, payee LIMIT :limit
 
 -- name: set_rate
 UPDATE ${schema}.queues SET rate_jobs = :rate_jobs, rate_per = :rate_per WHERE type = :type

@@ -61,6 +61,23 @@ CREATE INDEX jobs_listed ON jobs (coalesce(outcome, status), id, type, client, r
   WHERE parent IS NULL AND coalesce(outcome, status) IS NOT NULL;
 CREATE INDEX jobs_by_worker ON jobs (worker, id) WHERE worker IS NOT NULL;
 
+-- Rewards --------------------------------------------------------------------------------------------------------------
+
+-- Each requester still has its own rows, so none waits for another.
+CREATE TABLE monthly_rewards (
+  month     TEXT   NOT NULL, -- in UTC, such as 2030-01; empty for the sums from before months were kept
+  payee     TEXT   NOT NULL, -- see Payee
+  requester TEXT   NOT NULL,
+  reward    BIGINT NOT NULL,
+  PRIMARY KEY (month, payee, requester)
+) ${clustered};
+INSERT INTO monthly_rewards SELECT '', 'MACHINE:' || worker, requester, reward FROM rewards;
+DROP TABLE rewards;
+ALTER TABLE monthly_rewards RENAME TO rewards;
+
+-- The worker that has split a job may be long gone and forgotten when the job ends.
+ALTER TABLE fan_outs ADD COLUMN payee TEXT;
+
 -- Readers --------------------------------------------------------------------------------------------------------------
 
 -- A client of another peer is no longer a reader. Its row ends in @ and a peer id, which has 52 characters and, unlike

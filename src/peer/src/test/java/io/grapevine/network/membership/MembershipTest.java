@@ -23,6 +23,7 @@ import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.pubsub.PubSubObserver;
 import io.grapevine.membership.Invitation;
 import io.grapevine.membership.MemberList;
+import io.grapevine.membership.Payee;
 import io.grapevine.membership.Rights;
 import io.grapevine.membership.Statement;
 import io.grapevine.testing.NoArchive;
@@ -606,6 +607,23 @@ class MembershipTest {
     joined("bert", anna.membership.invite(GPUS)).connect(anna);
 
     assertThatThrownBy(() -> joined("evil", old)).hasMessageContaining("was removed");
+  }
+
+  @Test
+  void payeeIsTheMachineOrWhatHasAdmittedIt() throws Exception {
+    Machine requester = pod("requester");
+    Machine pod = pod("pod");
+    Machine single = invited("gpus", requester);
+    Machine pooled = joined("pooled", requester.membership.invite(GPUS));
+    for (Machine worker : List.of(pod, single, pooled)) {
+      worker.connect(requester);
+      await().atMost(SOON).until(() -> requester.host.isConnected(worker.id()));
+    }
+
+    assertThat(List.of(requester, pod, single, pooled))
+        .map(it -> requester.membership.payeeOf(it.id()))
+        .containsExactly(
+            Payee.DEPLOYMENT, Payee.DEPLOYMENT, Payee.machine(single.id()), Payee.pool("gpus"));
   }
 
   @Test

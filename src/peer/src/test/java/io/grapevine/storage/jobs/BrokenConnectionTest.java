@@ -11,6 +11,7 @@ import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.data.Digest;
+import io.grapevine.membership.Payee;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.UnreliableConnections;
@@ -82,7 +83,7 @@ class BrokenConnectionTest {
         expected.add(event);
       }
       assertThat(
-              new JobTables(StoredJobs.SELF, database, InstantSource.system())
+              new JobTables(StoredJobs.SELF, database, InstantSource.system(), Payee::machine)
                   .find(job(number))
                   .orElseThrow()
                   .history()

@@ -14,6 +14,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.LogPiece;
+import io.grapevine.membership.Payee;
 import io.grapevine.scheduler.SchedulerEvent.Claimed;
 import io.grapevine.scheduler.SchedulerEvent.Claimed.Rest;
 import io.grapevine.scheduler.queue.Lanes;
@@ -74,7 +75,8 @@ class FullDiskTest {
     assertThat(refusal).isInstanceOf(StoreAccessException.class).hasMessageContaining("is full");
     assertThat(store.health().works()).isFalse();
     assertThat(store.health().detail()).contains("is full");
-    JobTables tables = new JobTables(StoredJobs.SELF, database, InstantSource.system());
+    JobTables tables =
+        new JobTables(StoredJobs.SELF, database, InstantSource.system(), Payee::machine);
     for (int earlier = 1; earlier < number; earlier++) {
       assertThat(tables.payload(job(earlier))).contains(large(earlier).spec().payload());
       assertThat(tables.find(job(earlier)).orElseThrow().history()).hasSize(1);

@@ -1,6 +1,7 @@
 package io.grapevine.storage.jobs;
 
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.membership.Payee;
 import io.grapevine.storage.sql.Database;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -11,7 +12,7 @@ public final class JobStores {
 
   public static SqlJobStore open(
       Database database, PeerId self, JobStoreConfig config, InstantSource clock) {
-    return SqlBackend.open(database, self, config, clock).jobs();
+    return SqlBackend.open(database, self, config, clock, Payee::machine).jobs();
   }
 
   public static SqlBackend storageOf(SqlJobStore jobs) {

@@ -12,6 +12,7 @@ import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JobTrees;
+import io.grapevine.coordination.Queues.Earnings;
 import io.grapevine.coordination.Retries;
 import io.grapevine.coordination.StoreLimits;
 import io.grapevine.coordination.StoredQueue;
@@ -37,9 +38,9 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
-import io.grapevine.ledger.WorkRole;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.membership.Payee;
 import io.grapevine.network.Networks;
 import io.grapevine.network.TestPeer;
 import io.grapevine.storage.sql.Database;
@@ -71,6 +72,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -107,6 +109,7 @@ abstract class JobTreesContract {
 
   private KeyPair identity = KeyPair.generate(new SecureRandom());
   private CoordinationConfig bounds = PeerSettings.coordination();
+  private Function<PeerId, Payee> payees = Payee::machine;
   private Database database;
   private SqlJobStore store;
   TestPeer peer;
@@ -117,11 +120,13 @@ abstract class JobTreesContract {
   void start() throws IOException {
     database = Database.open(DatabaseConfig.of(url()));
     store =
-        JobStores.open(
-            database,
-            identity.peerId(),
-            JobStores.config(Duration.ofDays(1), 1_000, 1 << 28, PATIENCE),
-            InstantSource.system());
+        SqlBackend.open(
+                database,
+                identity.peerId(),
+                JobStores.config(Duration.ofDays(1), 1_000, 1 << 28, PATIENCE),
+                InstantSource.system(),
+                payees)
+            .jobs();
     Map<WorkType, Integer> slots = Map.of(SPLIT, 1, ECHO, 8, LOGIN, 8);
     peer =
         TestPeer.of(
@@ -423,8 +428,29 @@ abstract class JobTreesContract {
         .filteredOn(outcome -> outcome.job().equals(parent))
         .extracting(outcome -> requireNonNull(outcome.receipt()).usage().resultSize())
         .containsExactly((long) echoes(2).length());
-    assertThat(storageOf(store).queues().rewards(WorkRole.REQUESTER))
-        .isEqualTo(Map.of(peer.id(), 102L));
+    assertThat(earnings()).isEqualTo(Map.of(Payee.machine(peer.id()), 102L));
+  }
+
+  @Test
+  void parentPaysThePoolOfAWorkerThatIsForgottenWhenItEnds() throws IOException {
+    storageOf(store).queues().setReward(SPLIT, 100);
+    storageOf(store).queues().setReward(ECHO, 1);
+    payees = _ -> Payee.pool("gpus");
+    restart();
+    JobId parent = waiting(split(echoes(2)));
+
+    payees = Payee::machine;
+    restart();
+    tend();
+
+    assertResult(parent, "[1,2]");
+    assertThat(earnings())
+        .isEqualTo(Map.of(Payee.pool("gpus"), 100L, Payee.machine(peer.id()), 2L));
+  }
+
+  private Map<Payee, Long> earnings() {
+    return storageOf(store).queues().rewards(null, null, 10).stream()
+        .collect(Collectors.toMap(Earnings::payee, Earnings::reward, Long::sum));
   }
 
   @Test
@@ -838,7 +864,7 @@ abstract class JobTreesContract {
   }
 
   private JobTables tables() {
-    return new JobTables(peer.id(), database, InstantSource.system());
+    return new JobTables(peer.id(), database, InstantSource.system(), Payee::machine);
   }
 
   static void await(Callable<Boolean> condition) {

@@ -7,6 +7,7 @@ import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobQueryBuilder;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
+import io.grapevine.membership.Payee;
 import io.grapevine.storage.sql.Database;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -51,7 +52,8 @@ record PolledList(String name, String sql, List<Object> values) {
     lists.put("dead_children", page().scope(children).statuses(DEAD));
     lists.put("retrying_children", page().scope(children).isRetrying(true));
 
-    JobTables tables = new JobTables(StoredJobs.SELF, database, InstantSource.system());
+    JobTables tables =
+        new JobTables(StoredJobs.SELF, database, InstantSource.system(), Payee::machine);
     List<PolledList> all = new ArrayList<>();
     Object reads = ReflectionTestUtils.getField(database, "reads");
     lists.forEach(

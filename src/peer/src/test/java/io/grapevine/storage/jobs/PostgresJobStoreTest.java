@@ -9,6 +9,7 @@ import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.membership.Payee;
 import io.grapevine.scheduler.SchedulerEvent.Claimed;
 import io.grapevine.scheduler.SchedulerEvent.LanesSeen;
 import io.grapevine.storage.sql.Database;
@@ -95,7 +96,7 @@ class PostgresJobStoreTest extends SqlJobStoreContract {
   @Test
   void uniqueKeysInOppositeOrdersDoNotDeadlock() {
     Database one = storageOf(reopened()).database();
-    JobTables tables = new JobTables(StoredJobs.SELF, one, InstantSource.system());
+    JobTables tables = new JobTables(StoredJobs.SELF, one, InstantSource.system(), Payee::machine);
     var waiters =
         TestSql.reads(one)
             .sql(

@@ -11,6 +11,7 @@ import io.grapevine.job.Concurrency;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.membership.Payee;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
@@ -48,7 +49,7 @@ class PostgresLockedRowsTest {
     String url = TestPostgres.freshUrl();
     database = Database.open(DatabaseConfig.of(url));
     store = JobStores.open(database, SELF, StoredJobs.CONFIG, CLOCK);
-    tables = new JobTables(SELF, database, CLOCK);
+    tables = new JobTables(SELF, database, CLOCK, Payee::machine);
     operator = DriverManager.getConnection(url);
     operator.setAutoCommit(false);
   }

@@ -12,6 +12,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.data.Digest;
+import io.grapevine.membership.Payee;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestPostgres;
@@ -78,7 +79,7 @@ class PostgresRoundTripsTest {
       if (kind != Kind.ARRIVALS) {
         store.enqueueAll(jobs, List.of()).join();
       }
-      JobTables tables = new JobTables(SELF, database, CLOCK);
+      JobTables tables = new JobTables(SELF, database, CLOCK, Payee::machine);
       database.writer().call(rows -> new Promotion(rows, tables, CLOCK.instant()).run()).join();
 
       assertThat(statements).hasValueBetween(1, 30);

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.JobId;
 import io.grapevine.ledger.OutcomeQuery;
+import io.grapevine.membership.Payee;
 import io.grapevine.network.wire.OutcomeCodec;
 import io.grapevine.storage.ledger.SqlOutcomeLedger;
 import io.grapevine.storage.sql.Database;
@@ -91,7 +92,7 @@ class QueryPlansTest {
       database.writer().submit(rows -> rows.execute(TestSql.of(rows, BACKLOG))).join();
       statements.clear();
       recordReads(database);
-      JobTables tables = new JobTables(SELF, database, InstantSource.system());
+      JobTables tables = new JobTables(SELF, database, InstantSource.system(), Payee::machine);
       runRetention(database, tables);
       runOwners(database);
       names("jobs.sql").forEach(name -> statements.add(tables.sql(name).text()));
@@ -159,7 +160,7 @@ class QueryPlansTest {
     Statements all = TestSql.statements(file, Dialect.SQLITE);
     // These have few rows, or are read from their beginning up to a limit.
     String small =
-        "given|json_each|CONSTANT|next|head|upward|uncounted|timed|ended|cancelled|found|queues|rewards|schedules|file_accounts|changed_jobs|changed_files|jobs"
+        "given|json_each|CONSTANT|next|head|upward|uncounted|timed|ended|cancelled|found|queues|schedules|file_accounts|changed_jobs|changed_files|jobs"
             + " USING INDEX jobs_cancelled_parents";
     Pattern scan = Pattern.compile("^SCAN (?!(" + small + ")\\b)|AUTOMATIC");
     try (Database database = Database.open(DatabaseConfig.of(Database.MEMORY))) {
@@ -228,7 +229,7 @@ class QueryPlansTest {
       recordReads(database);
       AtomicReference<Instant> now = new AtomicReference<>(Instant.EPOCH.plusSeconds(1));
       InstantSource clock = () -> requireNonNull(now.get());
-      JobTables tables = new JobTables(SELF, database, clock);
+      JobTables tables = new JobTables(SELF, database, clock, Payee::machine);
       JobStoreConfig config =
           JobStores.config(Duration.ofDays(1), 100_000, 1 << 20, CONFIG.lease());
       Retention retention =

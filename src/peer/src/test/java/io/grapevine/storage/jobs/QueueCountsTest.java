@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.StoredQueue.Size;
 import io.grapevine.job.JobSpec;
+import io.grapevine.membership.Payee;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestSql;
@@ -49,7 +50,9 @@ class QueueCountsTest {
           return real.sql(sql);
         };
     ReflectionTestUtils.setField(database, "reads", reads);
-    counts = new QueueCounts(new JobTables(SELF, database, InstantSource.system()), database);
+    counts =
+        new QueueCounts(
+            new JobTables(SELF, database, InstantSource.system(), Payee::machine), database);
   }
 
   @AfterEach

@@ -14,6 +14,7 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.Queues;
+import io.grapevine.coordination.Queues.Earnings;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
@@ -38,7 +39,7 @@ import io.grapevine.job.data.Digest;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
-import io.grapevine.ledger.WorkRole;
+import io.grapevine.membership.Payee;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.queue.Lanes;
 import io.grapevine.storage.sql.Database;
@@ -113,8 +114,8 @@ class ReleasedStoreTest {
       assertThat(store.result(JobSamples.job(1))).contains(RESULT);
       assertThat(store.history(JobSamples.job(5)))
           .containsSequence(StoredJobs.rewarded(5, RESULT, 7));
-      assertThat(storageOf(store).queues().rewards(WorkRole.WORKER))
-          .isEqualTo(Map.of(JobSamples.peer(5), 7L));
+      assertThat(storageOf(store).queues().rewards(null, null, 10))
+          .containsExactly(new Earnings("", Payee.machine(JobSamples.peer(5)), 7));
       assertThat(storageOf(store).queues().all().values())
           .extracting(Queues.State::reward)
           .containsExactly(7L);

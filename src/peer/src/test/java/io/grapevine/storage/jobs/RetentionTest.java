@@ -11,6 +11,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.CallbackStore;
 import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.Queues.Earnings;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
@@ -21,7 +22,7 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
-import io.grapevine.ledger.WorkRole;
+import io.grapevine.membership.Payee;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestSql;
@@ -152,8 +153,8 @@ abstract class RetentionTest {
     store.appendAll(StoredJobs.rewarded(1, result, 5), result).join();
 
     assertThat(apply(KEEP_NONE, after(LONG))).containsExactly(job(1));
-    assertThat(storageOf(store).queues().rewards(WorkRole.WORKER))
-        .isEqualTo(Map.of(JobSamples.peer(1), 5L));
+    assertThat(storageOf(store).queues().rewards(null, null, 10))
+        .containsExactly(new Earnings("2030-01", Payee.machine(JobSamples.peer(1)), 5));
   }
 
   @Test
@@ -399,7 +400,7 @@ abstract class RetentionTest {
   }
 
   private JobTables tables() {
-    return new JobTables(StoredJobs.SELF, database, InstantSource.system());
+    return new JobTables(StoredJobs.SELF, database, InstantSource.system(), Payee::machine);
   }
 
   /** A batch under way, with so many finished items. */

@@ -31,6 +31,7 @@ import io.grapevine.storage.sql.Columns;
 import io.grapevine.testing.JobSamples;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -167,14 +168,12 @@ public final class StoredJobs {
 
   /** The start, the end and the outcome of a job's first attempt, which are stored as one line. */
   static List<JobEvent> rewarded(int number, Content result, long reward) {
+    return rewarded(number, result, reward, START.plusSeconds(number));
+  }
+
+  static List<JobEvent> rewarded(int number, Content result, long reward, Instant end) {
     Job awarded = Job.of(List.of(submitted(number), success(number, result).getFirst()));
-    return new Success(
-            START,
-            START.plusSeconds(number),
-            result.digest(),
-            JobSamples.usage(result),
-            reward,
-            "v2")
+    return new Success(START, end, result.digest(), JobSamples.usage(result), reward, "v2")
         .events(awarded);
   }
 

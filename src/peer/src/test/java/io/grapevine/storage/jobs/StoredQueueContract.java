@@ -14,6 +14,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.CallbackStore;
 import io.grapevine.coordination.Queues;
+import io.grapevine.coordination.Queues.Earnings;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.machine.Sweeps;
 import io.grapevine.job.AttemptEnd;
@@ -27,7 +28,7 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.LogPiece;
 import io.grapevine.job.PackedContent;
 import io.grapevine.job.data.Bytes;
-import io.grapevine.ledger.WorkRole;
+import io.grapevine.membership.Payee;
 import io.grapevine.scheduler.SchedulerEffect.Claim;
 import io.grapevine.scheduler.SchedulerEvent.Claimed;
 import io.grapevine.scheduler.SchedulerEvent.Claimed.Rest;
@@ -47,7 +48,6 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -223,7 +223,9 @@ abstract class StoredQueueContract {
         .forEach(CompletableFuture::join);
     LaneScan scan =
         new LaneScan(
-            new JobTables(SELF, database, InstantSource.system()), database, new LaneCursors());
+            new JobTables(SELF, database, InstantSource.system(), Payee::machine),
+            database,
+            new LaneCursors());
 
     Set<Long> seen = new HashSet<>();
     for (int round = 1; round <= 3; round++) {
@@ -242,7 +244,7 @@ abstract class StoredQueueContract {
             .toList();
     store.enqueueAll(pinned, List.of()).join();
     enqueue(1);
-    JobTables tables = new JobTables(SELF, database, InstantSource.system());
+    JobTables tables = new JobTables(SELF, database, InstantSource.system(), Payee::machine);
     LaneScan scan = new LaneScan(tables, database, new LaneCursors());
     long filled = lanes(pinned).getFirst();
     long empty = Lanes.oversized(filled);
@@ -319,7 +321,7 @@ abstract class StoredQueueContract {
   }
 
   private boolean promote() {
-    JobTables tables = new JobTables(SELF, database, InstantSource.system());
+    JobTables tables = new JobTables(SELF, database, InstantSource.system(), Payee::machine);
     return database
         .writer()
         .call(batch -> new Promotion(batch, tables, Instant.now()).run().hasMore())
@@ -341,9 +343,35 @@ abstract class StoredQueueContract {
     }
 
     assertThat(count("jobs")).isZero();
-    assertThat(storageOf(store).queues().rewards(WorkRole.WORKER))
-        .isEqualTo(Map.of(peer(1), 10L, peer(2), 5L));
-    assertThat(storageOf(store).queues().rewards(WorkRole.REQUESTER)).isEqualTo(Map.of(SELF, 15L));
+    assertThat(storageOf(store).queues().rewards(null, null, 10))
+        .containsExactlyInAnyOrder(earned("2030-01", 1, 10), earned("2030-01", 2, 5));
+  }
+
+  @Test
+  void rewardsCountInTheMonthInWhichTheirJobsEndAndAreListedInPages() {
+    Content result = JobSamples.content("done");
+    Instant february = Instant.parse("2030-02-01T00:00:00Z");
+    for (int number = 1; number <= 3; number++) {
+      store.admit(submitted(number), null, null).join();
+      store.append(StoredJobs.success(number, result).getFirst(), null).join();
+      store
+          .appendAll(StoredJobs.rewarded(number, result, 5, february.plusNanos(2 - number)), result)
+          .join();
+    }
+    Queues queues = storageOf(store).queues();
+
+    List<Earnings> all = queues.rewards(null, null, 10);
+    assertThat(all)
+        .containsExactlyInAnyOrder(
+            earned("2030-01", 3, 5), earned("2030-02", 1, 5), earned("2030-02", 2, 5));
+    assertThat(queues.rewards("2030-01", null, 10)).containsExactly(all.get(0));
+    assertThat(queues.rewards(null, all.get(0), 1)).containsExactly(all.get(1));
+    assertThat(queues.rewards("2030-02", all.get(1), 10)).containsExactly(all.get(2));
+    assertThat(queues.rewards("", null, 10)).isEmpty();
+  }
+
+  private static Earnings earned(String month, int worker, long reward) {
+    return new Earnings(month, Payee.machine(peer(worker)), reward);
   }
 
   @Test
@@ -352,7 +380,9 @@ abstract class StoredQueueContract {
     change(1, "waits_for = 'TIME', due_at = 0, wake_at = " + Duration.ofSeconds(50).toNanos());
     promote();
 
-    var counts = new QueueCounts(new JobTables(SELF, database, InstantSource.system()), database);
+    var counts =
+        new QueueCounts(
+            new JobTables(SELF, database, InstantSource.system(), Payee::machine), database);
     assertThat(counts.byType(Instant.ofEpochSecond(60)).values())
         .extracting(Queues.State::longestWait)
         .containsExactly(Duration.ofSeconds(10));
@@ -514,7 +544,7 @@ abstract class StoredQueueContract {
 
   /** Runs only the transaction of a claim, so that no task of the store competes for the jobs. */
   private LaneClaim.Result run(Claim claim) {
-    JobTables tables = new JobTables(SELF, database, InstantSource.system());
+    JobTables tables = new JobTables(SELF, database, InstantSource.system(), Payee::machine);
     var lane =
         new LaneClaim(
             tables, (SqlQueues) storageOf(store).queues(), claim, LaneCursors.Place.START);
@@ -571,7 +601,7 @@ abstract class StoredQueueContract {
   }
 
   private void delete(int number) {
-    JobTables tables = new JobTables(SELF, database, InstantSource.system());
+    JobTables tables = new JobTables(SELF, database, InstantSource.system(), Payee::machine);
     database.writer().submit(rows -> tables.delete(rows, List.of(job(number)))).join();
     Sweeps.unpinJobs(database.folder());
     var _ = store.backend.fileRetention.apply();

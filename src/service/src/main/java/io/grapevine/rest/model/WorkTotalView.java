@@ -11,17 +11,15 @@ public record WorkTotalView(
     long jobs,
     String runTime,
     long payloadSize,
-    long resultSize,
-    long reward) {
+    long resultSize) {
 
-  public static WorkTotalView of(WorkTotal total, long reward, PeerNames names) {
+  public static WorkTotalView of(WorkTotal total, PeerNames names) {
     return new WorkTotalView(
         total.peer().toString(),
         Views.name(names, total.peer()),
         total.jobs(),
         total.runTime().toString(),
         total.payloadBytes(),
-        total.resultBytes(),
-        reward);
+        total.resultBytes());
   }
 }

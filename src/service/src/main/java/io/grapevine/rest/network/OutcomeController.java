@@ -1,7 +1,6 @@
 package io.grapevine.rest.network;
 
 import io.grapevine.coordination.PeerNames;
-import io.grapevine.coordination.Queues;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
@@ -9,8 +8,6 @@ import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.ledger.OutcomePage;
 import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.ledger.WorkRole;
-import io.grapevine.ledger.WorkTotal;
-import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Requires;
@@ -23,9 +20,7 @@ import io.grapevine.rest.problem.ProblemType;
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
 import java.time.Instant;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.MediaType;
@@ -39,10 +34,8 @@ import org.springframework.web.bind.annotation.RestController;
 final class OutcomeController {
   private final OutcomeLedger ledger;
   private final PeerNames names;
-  private final Queues queues;
 
-  OutcomeController(OutcomeLedger ledger, PeerNames names, Queues queues) {
-    this.queues = queues;
+  OutcomeController(OutcomeLedger ledger, PeerNames names) {
     this.ledger = ledger;
     this.names = names;
   }
@@ -93,15 +86,10 @@ final class OutcomeController {
       @RequestParam @Nullable String by,
       @RequestParam(defaultValue = Parameters.LIMIT_DEFAULT) @Min(1) @Max(Parameters.MAX_LIMIT)
           int limit) {
-    Map<PeerId, Long> rewards = queues.rewards(role(by));
-    Map<PeerId, WorkTotal> totals = new LinkedHashMap<>();
-    ledger.totals(role(by)).forEach(total -> totals.put(total.peer(), total));
-    // The ledger may have missed outcomes, but the rewards are exact.
-    rewards.keySet().forEach(peer -> totals.putIfAbsent(peer, WorkTotal.none(peer)));
     List<WorkTotalView> items =
-        totals.values().stream()
+        ledger.totals(role(by)).stream()
             .limit(limit)
-            .map(total -> WorkTotalView.of(total, rewards.getOrDefault(total.peer(), 0L), names))
+            .map(total -> WorkTotalView.of(total, names))
             .toList();
     return new PageView<>(items, null);
   }

@@ -225,7 +225,7 @@ class NetworkResourcesTest extends RestTest {
 
     assertThat(byWorker.at("/items/0").toString())
         .isEqualTo(
-            "{\"peerId\":\"%s\",\"name\":null,\"jobs\":1,\"runTime\":\"PT0.012S\",\"payloadSize\":1,\"resultSize\":2,\"reward\":0}"
+            "{\"peerId\":\"%s\",\"name\":null,\"jobs\":1,\"runTime\":\"PT0.012S\",\"payloadSize\":1,\"resultSize\":2}"
                 .formatted(Peers.numbered(1)));
     assertThat(byRequester.at("/items/0/peerId").asString("")).isEqualTo(Peers.SELF.toString());
   }

@@ -1,0 +1,40 @@
+package io.grapevine.membership;
+
+import io.grapevine.libp2p.peer.PeerId;
+
+/**
+ * Who earns the rewards for a worker's jobs. It follows from how the worker was admitted, and never
+ * from anything that the worker says of itself.
+ *
+ * @param id the peer id of a machine, or the name that an administrator has given a pool; empty for
+ *     the deployment
+ */
+public record Payee(Kind kind, String id) {
+  /** The peers that have a cluster's secret, or are instances of an application. */
+  public static final Payee DEPLOYMENT = new Payee(Kind.DEPLOYMENT, "");
+
+  public enum Kind {
+    DEPLOYMENT,
+    MACHINE,
+    POOL
+  }
+
+  public static Payee machine(PeerId peer) {
+    return new Payee(Kind.MACHINE, peer.toString());
+  }
+
+  public static Payee pool(String name) {
+    return new Payee(Kind.POOL, name);
+  }
+
+  /** The stored form, such as {@code POOL:gpus}. */
+  public String toText() {
+    return kind + ":" + id;
+  }
+
+  /** Reads the form of {@link #toText}. */
+  public static Payee parse(String text) {
+    String[] parts = text.split(":", 2);
+    return new Payee(Kind.valueOf(parts[0]), parts[1]);
+  }
+}
