@@ -30,8 +30,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
@@ -183,7 +186,9 @@ class ClusterTest {
   }
 
   @Test
-  void newSecretHasAnEmptyListAndLeavesTheFormerOneIntact() throws Exception {
+  @ExtendWith(OutputCaptureExtension.class)
+  void newSecretWarnsOfItsEmptyListAndLeavesTheFormerOneIntact(CapturedOutput log)
+      throws Exception {
     String store = "storage.url=" + TestPostgres.freshUrl();
     try (Machine first = application("a", secret, store, outside)) {
       first.membership().invite(Rights.parse("gpus,double"));
@@ -191,8 +196,10 @@ class ClusterTest {
 
     try (Machine other = application("a", secret + "-new", store)) {
       assertThat(other.membership().pools()).isEmpty();
+      assertThat(log).contains("under another network secret (1 in all)");
     }
     assertThat(application("a", secret, store).membership().pools()).hasSize(1);
+    assertThat(log).containsOnlyOnce("under another network secret");
   }
 
   @Test

@@ -9,12 +9,15 @@ import io.grapevine.storage.jobs.StoreNetwork;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.HexFormat;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A network that its peers keep in their store. An application also keeps the founder's key there,
  * while a cluster derives it from its secret.
  */
 final class StoredMembership implements MembershipStore {
+  private static final Logger LOG = LoggerFactory.getLogger(StoredMembership.class);
   private static final String FOUNDER = "founder key";
   private static final String STATE = "network";
   private static final HexFormat HEX = HexFormat.of();
@@ -57,9 +60,26 @@ final class StoredMembership implements MembershipStore {
   static Membership ofCluster(Persistence persistence, ClusterSecret secret) throws IOException {
     StoreNetwork facts = persistence.network();
     String fact = STATE + " " + secret.networkKey().fingerprint();
-    var _ = facts.putIfAbsent(fact, HEX.formatHex(secret.firstState()));
+    String state = facts.putIfAbsent(fact, HEX.formatHex(secret.firstState()));
+    if (Membership.invitedTo(HEX.parseHex(state)) == 0) {
+      warnOfOtherSecrets(facts);
+    }
     return Membership.ofCluster(
         secret, new StoredMembership(facts, fact), persistence.database().clock());
+  }
+
+  private static void warnOfOtherSecrets(StoreNetwork facts) throws IOException {
+    long invited = 0;
+    for (String state : facts.allWithPrefix(STATE + " ")) {
+      invited = Math.max(invited, Membership.invitedTo(HEX.parseHex(state)));
+    }
+    if (invited > 0) {
+      LOG.warn(
+          "This store has machines or pools that were invited under another network secret ({} in"
+              + " all), and the new secret shuts them out. Invite them again, or put the earlier"
+              + " secret back unless it has leaked.",
+          invited);
+    }
   }
 
   @Override

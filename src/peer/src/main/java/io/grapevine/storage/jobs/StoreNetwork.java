@@ -153,6 +153,13 @@ public final class StoreNetwork {
         .findFirst();
   }
 
+  /** Reads the facts whose names begin with a text that has no wildcard. */
+  public List<String> allWithPrefix(String prefix) {
+    return select(
+            sql.get("find_facts").with("pattern", prefix + "%"), (row, _) -> row.getString("value"))
+        .toList();
+  }
+
   private <T> Stream<T> select(Sql statement, RowMapper<T> mapper) {
     return StoreFailures.read(database.query(statement, mapper)::list).stream();
   }

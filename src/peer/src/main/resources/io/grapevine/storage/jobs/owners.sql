@@ -74,3 +74,6 @@ ON CONFLICT DO NOTHING
 
 -- name: find_fact
 SELECT value FROM ${schema}.store_facts WHERE name = :name
+
+-- name: find_facts
+SELECT value FROM ${schema}.store_facts WHERE name LIKE :pattern
