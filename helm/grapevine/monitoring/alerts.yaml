@@ -33,11 +33,10 @@ groups:
           summary: "{{ $labels.instance }} cannot write to its store"
           description: It refuses new jobs with 503, or only those with files if its bucket is the cause. /actuator/health/store says what to check.
       - alert: GrapevineRequestsRefused
-        expr: sum by (instance, reason) (rate(grapevine_requests_refused_total[5m])) > 0
-        for: 10m
+        expr: sum by (instance, reason) (increase(grapevine_requests_refused_total{reason!="not_accepting"}[15m])) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} keeps refusing jobs: {{ $labels.reason }}"
+          summary: "{{ $labels.instance }} has refused jobs: {{ $labels.reason }}"
           description: Its clients get 429 or 503, with the limit that was reached. Add workers or disk space, or raise that limit.
       - alert: GrapevineBucketFails
         expr: grapevine_bucket_failing > 0

@@ -8,7 +8,7 @@ up, and need existingSecret instead.
 {{- $annotations := dig "metadata" "annotations" dict $present }}
 {{- $isInRelease := eq (get $annotations "meta.helm.sh/release-name") .Release.Name }}
 {{- if and .Release.IsUpgrade $isInRelease (ne (get $annotations "helm.sh/resource-policy") "keep") }}
-{{- fail (printf "This upgrade would delete the keys that an earlier chart has made. Protect them, and upgrade again:\n\n  kubectl --namespace %s annotate secret %s helm.sh/resource-policy=keep\n" .Release.Namespace $name) }}
+{{- fail (printf "This upgrade would delete the keys that an earlier chart has made. Protect them, and upgrade again before you ever uninstall:\n\n  kubectl --namespace %s annotate secret %s helm.sh/resource-policy=keep\n" .Release.Namespace $name) }}
 {{- end }}
 {{- if not (or .Values.existingSecret $present) }}
 apiVersion: v1

@@ -57,16 +57,16 @@ tests:
       - {series: 'grapevine_store_writes_failed_total', values: '0 3x20'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="GrapevineStoreFails",alertstate="firing"})', eval_time: 9m, exp_samples: []}
-  - name: GrapevineRequestsRefused fires when refusals last
-    interval: 1m
-    input_series:
-      - {series: 'grapevine_requests_refused_total{reason="queue_full"}', values: '0+1x20'}
-    promql_expr_test:
-      - {expr: 'count(ALERTS{alertname="GrapevineRequestsRefused",alertstate="firing"})', eval_time: 12m, exp_samples: [{value: 1}]}
-  - name: GrapevineRequestsRefused is silent after one burst
+  - name: GrapevineRequestsRefused fires after a burst of refusals
     interval: 1m
     input_series:
       - {series: 'grapevine_requests_refused_total{reason="queue_full"}', values: '0 500x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineRequestsRefused",alertstate="firing"})', eval_time: 12m, exp_samples: [{value: 1}]}
+  - name: GrapevineRequestsRefused is silent when a peer drains
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_requests_refused_total{reason="not_accepting"}', values: '0 500x20'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="GrapevineRequestsRefused",alertstate="firing"})', eval_time: 4m, exp_samples: []}
   - name: GrapevineBucketFails fires when an outage lasts

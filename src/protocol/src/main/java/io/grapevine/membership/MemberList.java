@@ -244,7 +244,18 @@ public final class MemberList {
 
   /** Whether an id is that of a pool, even of a removed one. */
   public boolean wasPool(PeerId id) {
-    return valid.values().stream().anyMatch(it -> it.rights.isPool() && it.subject.equals(id));
+    return nameOfPool(id).isPresent();
+  }
+
+  /** The name of a pool, even if it has been removed. */
+  public Optional<String> nameOfPool(PeerId id) {
+    return Optional.ofNullable(pools.get(id))
+        .or(
+            () ->
+                valid.values().stream()
+                    .filter(it -> it.rights.isPool() && it.subject.equals(id))
+                    .findAny())
+        .map(it -> it.rights.pool());
   }
 
   public Set<PeerId> pools() {

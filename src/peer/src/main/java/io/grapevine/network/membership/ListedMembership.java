@@ -191,12 +191,14 @@ abstract sealed class ListedMembership implements Membership
 
   @Override
   public Payee payeeOf(PeerId worker) {
-    return delegates.containsKey(worker)
-        ? Payee.DEPLOYMENT
-        : rightsOf(worker)
-            .filter(Rights::isPool)
-            .map(it -> Payee.pool(it.pool()))
-            .orElseGet(() -> Payee.machine(worker));
+    if (delegates.containsKey(worker)) {
+      return Payee.DEPLOYMENT;
+    }
+    MemberList list = state.list();
+    PeerId entry = list.rightsOf(worker).isPresent() ? worker : entryOf(worker);
+    return entry.equals(worker)
+        ? Payee.machine(worker)
+        : list.nameOfPool(entry).map(Payee::pool).orElseGet(() -> Payee.machine(worker));
   }
 
   /** The id under which a peer is on the list, which is that of its pool if it has one. */
