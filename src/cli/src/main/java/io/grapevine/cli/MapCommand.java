@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -60,26 +61,29 @@ final class MapCommand extends PeerCommand {
         words.stream().filter(it -> !isField(it)).map(terminal.folder()::resolve).toList();
     Path target = terminal.folder().resolve(requireNonNull(folder));
     MapTemplate template;
-    List<MapInput> inputs;
+    SortedMap<String, Path> files;
     try {
       template = MapTemplate.of(requireNonNull(type), fields, options, terminal);
-      inputs = MapInput.find(paths, target, terminal);
+      files = MapInput.find(paths, target, terminal);
     } catch (IllegalArgumentException mistake) {
       terminal.note(String.valueOf(mistake.getMessage()));
       return ExitCode.USAGE;
     }
     // Later calls wait for a peer that is away, but a wrong address or key should show at once.
     var _ = peer.call("GET", "/queues/" + type);
-    try (var journal = new MapJournal(target);
-        var progress = new MapProgress(terminal, inputs)) {
-      new MapRun(
-              new MapJobs(terminal, peer, template, progress),
-              template,
-              journal,
-              new MapOutput(peer, target, journal),
-              progress)
-          .run(inputs);
-      return progress.hasFailures() ? ExitCode.SOFTWARE : ExitCode.OK;
+    try (var journal = new MapJournal(target)) {
+      List<MapInput> inputs =
+          MapInput.of(files, journal.all().stream().map(MapJournal.Entry::input));
+      try (var progress = new MapProgress(terminal, inputs)) {
+        new MapRun(
+                new MapJobs(terminal, peer, template, progress),
+                template,
+                journal,
+                new MapOutput(peer, target, journal),
+                progress)
+            .run(inputs);
+        return progress.hasFailures() ? ExitCode.SOFTWARE : ExitCode.OK;
+      }
     }
   }
 

@@ -35,11 +35,12 @@ record MapInput(Path file, long size, String name, String stem, String bareName)
   private static final Pattern SUFFIX = Pattern.compile("(?<=[^/])\\.[^./\\s]+\\z");
 
   /**
-   * Lists the files at or below these paths, in the order of their names.
+   * Lists the files at or below these paths, by their relative paths.
    *
    * @throws IllegalArgumentException if there are none, or their results would have no place
    */
-  static List<MapInput> find(List<Path> paths, Path output, Terminal terminal) throws IOException {
+  static SortedMap<String, Path> find(List<Path> paths, Path output, Terminal terminal)
+      throws IOException {
     Path realOutput = realPathOf(output);
     SortedMap<String, Path> files = new TreeMap<>();
     for (Path path : paths) {
@@ -64,7 +65,7 @@ record MapInput(Path file, long size, String name, String stem, String bareName)
       }
     }
     require(!files.isEmpty(), "There are no files to work on. Name a folder that has some.");
-    return withStems(files);
+    return files;
   }
 
   private static Path nameOf(Path path, Path workingDirectory) {
@@ -129,11 +130,14 @@ record MapInput(Path file, long size, String name, String stem, String bareName)
     return isData;
   }
 
-  /** A file keeps its suffix if its result would otherwise collide with another one. */
-  private static List<MapInput> withStems(SortedMap<String, Path> files) {
+  /**
+   * Names the results. A file keeps its suffix if its result would otherwise collide with that of
+   * another input, which may be one of an earlier run.
+   */
+  static List<MapInput> of(SortedMap<String, Path> files, Stream<String> earlier) {
     Map<String, Integer> uses = new HashMap<>();
     Set<String> folders = new HashSet<>();
-    for (String name : files.keySet()) {
+    for (String name : Stream.concat(files.keySet().stream(), earlier).distinct().toList()) {
       uses.merge(folded(withoutSuffix(name)), 1, Integer::sum);
       for (int end = name.lastIndexOf('/'); end > 0; end = name.lastIndexOf('/', end - 1)) {
         folders.add(folded(name.substring(0, end)));

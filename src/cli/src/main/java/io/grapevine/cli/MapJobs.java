@@ -71,9 +71,11 @@ final class MapJobs {
   private String send(MapInput input, Digest digest, String key) throws IOException {
     Map<Path, Digest> digests = new HashMap<>(template.digests());
     digests.put(input.file(), digest);
+    var upload = new Upload(terminal, peer, new ProgressBar(terminal, "Uploading"), digests);
     var payload =
-        new Upload(terminal, peer, new ProgressBar(terminal, "Uploading"), digests)
-            .of(template.payloadFor(input.file()));
+        template.fields().isEmpty()
+            ? upload.file(input.file(), true)
+            : upload.of(template.fieldsFor(input.file()));
     // The peer can then refuse a large file before it is sent.
     boolean isLarge = (input.size() >> 20) >= MEGABYTES_AT_ONCE;
     String path = "/queues/" + template.type() + "/jobs?" + PeerClient.query(template.options());

@@ -44,6 +44,9 @@ final class MapJournal implements Closeable {
   /** What a result depends on. The options of its job are no part of that. */
   record Work(String digest, String type, List<String> arguments) {}
 
+  /** A file as it was saved, and the work type whose result it was. */
+  record SavedFile(String digest, String type) {}
+
   /**
    * A job that has not been released yet.
    *
@@ -57,7 +60,7 @@ final class MapJournal implements Closeable {
    *
    * @param source the absolute path of the input
    * @param outputs the files of the result for this work, or none until all are saved
-   * @param written the digests of all files that were ever saved for this input, by their paths
+   * @param written all files that were ever saved for this input, by their paths
    */
   record Entry(
       String input,
@@ -65,14 +68,14 @@ final class MapJournal implements Closeable {
       Work work,
       @Nullable OpenJob job,
       List<String> outputs,
-      Map<String, String> written) {
+      Map<String, SavedFile> written) {
     Entry withJob(@Nullable OpenJob other) {
       return new Entry(input, source, work, other, outputs, written);
     }
 
     Entry withOutputs(Map<String, String> saved) {
-      Map<String, String> all = new TreeMap<>(written);
-      all.putAll(saved);
+      Map<String, SavedFile> all = new TreeMap<>(written);
+      saved.forEach((path, digest) -> all.put(path, new SavedFile(digest, work.type())));
       return new Entry(input, source, work, job, List.copyOf(saved.keySet()), all);
     }
   }

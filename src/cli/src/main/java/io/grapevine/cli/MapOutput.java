@@ -3,6 +3,8 @@ package io.grapevine.cli;
 import static io.grapevine.cli.ListCommand.text;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
+import io.grapevine.cli.MapJournal.Entry;
+import io.grapevine.cli.MapJournal.SavedFile;
 import io.grapevine.cli.MapRun.FileFailedException;
 import io.grapevine.coordination.machine.Disk;
 import io.grapevine.job.FileEntry;
@@ -56,7 +58,11 @@ final class MapOutput {
     this.journal = journal;
   }
 
-  boolean hasAll(MapJournal.Entry entry) {
+  boolean hasAny(Entry entry) {
+    return entry.written().keySet().stream().map(folder::resolve).anyMatch(Files::exists);
+  }
+
+  boolean hasAll(Entry entry) {
     return !entry.outputs().isEmpty()
         && entry.outputs().stream().map(folder::resolve).allMatch(Files::exists);
   }
@@ -65,10 +71,9 @@ final class MapOutput {
    * Saves the result of a job and syncs it to disk. Returns the digests of its files by their
    * paths.
    *
-   * @param written the same for the earlier results of this input, which are all that may be
-   *     replaced
+   * @param entry the input's entry, whose earlier results are all that may be replaced
    */
-  Map<String, String> save(MapInput input, JsonNode job, Map<String, String> written)
+  Map<String, String> save(MapInput input, JsonNode job, Entry entry)
       throws IOException, InterruptedException {
     String path = "/jobs/" + text(job, "id");
     JsonNode result = job.path("result");
@@ -88,7 +93,7 @@ final class MapOutput {
         drafts.put(draft, output);
         Download.save(output.bytes(), output.digest(), draft);
       }
-      Map<String, String> saved = install(drafts, input.bareName() + "/", written);
+      Map<String, String> saved = install(drafts, input.bareName() + "/", entry);
       Disk.sync(folder.resolve(outputs.getFirst().path()).resolveSibling(""));
       return saved;
     } finally {
@@ -163,13 +168,14 @@ final class MapOutput {
 
   /** Gives the drafts their names. The lock keeps two results from both finding one name free. */
   private synchronized Map<String, String> install(
-      Map<Path, Output> drafts, String prefix, Map<String, String> written) throws IOException {
+      Map<Path, Output> drafts, String prefix, Entry entry) throws IOException {
     Map<String, String> saved = new LinkedHashMap<>();
     for (Output output : drafts.values()) {
       Path target = folder.resolve(output.path());
+      SavedFile earlier = entry.written().get(output.path());
       // A run that was killed may have saved this very file, without recording it.
       if (Files.exists(target, NOFOLLOW_LINKS)
-          && !hasDigest(target, written.get(output.path()), output.digest())) {
+          && !hasDigest(target, earlier == null ? null : earlier.digest(), output.digest())) {
         throw new FileFailedException(
             "%s is in the way, and is not as this command has written it. Move it away."
                 .formatted(target));
@@ -181,13 +187,14 @@ final class MapOutput {
       Disk.createDirectories(target.resolveSibling(""));
       Files.move(draft.getKey(), target, StandardCopyOption.ATOMIC_MOVE);
     }
-    // The files of an earlier result in the same folder would look like a part of this one.
+    // The files of an earlier result of the same type would look like a part of this one.
     if (saved.keySet().stream().allMatch(it -> it.startsWith(prefix))) {
-      for (Map.Entry<String, String> old : written.entrySet()) {
+      for (Map.Entry<String, SavedFile> old : entry.written().entrySet()) {
         Path file = folder.resolve(old.getKey());
         if (folder.resolve(prefix).equals(file.getParent())
             && !saved.containsKey(old.getKey())
-            && hasDigest(file, old.getValue())) {
+            && old.getValue().type().equals(entry.work().type())
+            && hasDigest(file, old.getValue().digest())) {
           Files.delete(file);
         }
       }

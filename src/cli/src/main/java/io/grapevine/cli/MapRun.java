@@ -149,7 +149,7 @@ final class MapRun {
     }
     if (!earlier.source().equals(source)
         && !earlier.work().digest().equals(work.digest())
-        && output.hasAll(earlier)) {
+        && output.hasAny(earlier)) {
       throw new FileFailedException(
           "Its result would replace that of %s. Delete that result, or save this one in another folder."
               .formatted(earlier.source()));
@@ -165,7 +165,7 @@ final class MapRun {
           new Entry(input.name(), source, work, job, earlier.outputs(), earlier.written());
       return moved.equals(earlier) ? earlier : journal.record(moved);
     }
-    if (output.hasAll(earlier)) {
+    if (output.hasAny(earlier)) {
       progress.noteOnce(
           "Some files have changed, or get other work than before. Their new results replace"
               + " earlier ones of the same name.");
@@ -231,7 +231,7 @@ final class MapRun {
       }
       throw new FileFailedException("%s (job %s)".formatted(job.path("error").asString(""), id));
     }
-    var _ = journal.record(submitted.withOutputs(output.save(input, job, entry.written())));
+    var _ = journal.record(submitted.withOutputs(output.save(input, job, entry)));
     journal.sync();
     progress.saved(input, job);
     return true;

@@ -54,12 +54,10 @@ record MapTemplate(
     return field.matches("[^=]+=@\\{}");
   }
 
-  /** The payload for one file, in the words that {@code submit} takes. */
-  List<String> payloadFor(Path file) {
-    return fields.isEmpty()
-        ? List.of("@" + file)
-        : fields.stream()
-            .map(it -> getsInput(it) ? it.replace("{}", file.toString()) : it)
-            .toList();
+  /** The fields for one file, in the words that {@code submit} takes. */
+  List<String> fieldsFor(Path file) {
+    return fields.stream()
+        .map(it -> getsInput(it) ? it.replace("{}", file.toString()) : it)
+        .toList();
   }
 }

@@ -78,19 +78,22 @@ record Upload(Terminal terminal, PeerClient peer, ProgressBar bar, Map<Path, Dig
       return form(payload);
     }
     Optional<Path> file = fileIn(first, terminal);
-    return file.isPresent() ? file(file.get()) : json(first);
+    // A JSON file is a JSON payload.
+    return file.isPresent()
+        ? file(file.get(), !mediaType(file.get().toFile().getName()).equals(Content.JSON))
+        : json(first);
   }
 
   static UnaryOperator<HttpRequest.Builder> json(String text) {
     return request -> request.header("Content-Type", Content.JSON).POST(ofString(text));
   }
 
-  /** A JSON file is a JSON payload. Any other one travels as a file, and keeps its name. */
-  private UnaryOperator<HttpRequest.Builder> file(Path file) throws IOException {
+  /** Sends a file as the body. Only with its name does it travel as a file. */
+  UnaryOperator<HttpRequest.Builder> file(Path file, boolean withName) throws IOException {
     String name = file.toFile().getName();
     BodyPublisher body = content(file);
     return request -> {
-      if (!mediaType(name).equals(Content.JSON)) {
+      if (withName) {
         String encoded = HexFormat.of().withPrefix("%").formatHex(name.getBytes(UTF_8));
         request.header("Content-Disposition", "attachment; filename*=UTF-8''" + encoded);
       }

@@ -31,6 +31,7 @@ class MapCommandTest {
 
   private final List<String> keys = new CopyOnWriteArrayList<>();
   private final List<String> payloads = new CopyOnWriteArrayList<>();
+  private final List<String> dispositions = new CopyOnWriteArrayList<>();
   private final List<String> cancelled = new CopyOnWriteArrayList<>();
   private final List<String> ranges = new CopyOnWriteArrayList<>();
   private final List<List<String>> savedAtRelease = new CopyOnWriteArrayList<>();
@@ -102,6 +103,50 @@ class MapCommandTest {
     write("in/a.wav", json("{'json':[null,null],%s}".formatted(result)));
     run(0, MAP);
     assertThat(saved()).containsExactly("a/p-2.png", "a/p.png");
+  }
+
+  @Test
+  void resultOfAnotherTypeOrFolderIsNotDeleted() throws IOException {
+    for (String type : List.of("pages", "tables")) {
+      result = "'files':[{'place':'/0','name':'%s','digest':'%s'}]".formatted(type, digest("page"));
+      write("in/a.wav", json("{'json':[null],%s}".formatted(result)));
+      run(0, MAP.replace("copy", type));
+    }
+    assertThat(saved()).containsExactly("a/pages", "a/tables");
+
+    Files.delete(home.resolve("out/a/tables"));
+    Files.delete(home.resolve("in/a.wav"));
+    write("next/a.wav", "other");
+    assertThat(run(1, "map pages next --save out")).contains("would replace that of");
+  }
+
+  @Test
+  void inputKeepsItsSuffixBesideOneOfAnEarlierRun() throws IOException {
+    write("in/a.mp3", "other");
+
+    run(0, "map copy in/a.wav --save out");
+    run(0, "map copy in/a.mp3 --save out");
+
+    assertThat(saved()).containsExactly("in/a.mp3.txt", "in/a.txt");
+  }
+
+  @Test
+  void jobOfADeletedFileIsCancelled() throws IOException {
+    stopAt("/jobs/0");
+    Files.move(home.resolve("in/a.wav"), home.resolve("in/b.wav"));
+
+    run(0, MAP);
+
+    assertThat(cancelled).containsExactly("0");
+  }
+
+  @Test
+  void jsonFileTravelsWithItsName() throws IOException {
+    write("b.json", "{}");
+
+    run(0, "map copy b.json --save out");
+
+    assertThat(dispositions).singleElement().asString().contains("filename");
   }
 
   @Test
@@ -303,6 +348,7 @@ class MapCommandTest {
     if (!keys.contains(key) && keys.size() - savedAtRelease.size() < room) {
       keys.add(key);
       payloads.add(payload);
+      dispositions.add(String.valueOf(call.getRequestHeaders().getFirst("Content-Disposition")));
     }
     send(call, keys.contains(key) ? 202 : 429, json("{'id':'%s'}".formatted(keys.indexOf(key))));
   }

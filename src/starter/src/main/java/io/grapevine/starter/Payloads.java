@@ -275,7 +275,9 @@ final class Payloads {
             ? in ->
                 reader
                     .with(DeserializationFeature.ACCEPT_SINGLE_VALUE_AS_ARRAY)
-                    .readValue(fitFields(json.readTree(in), type).toString())
+                    // People type the names of fields, so an unknown one is a mistake.
+                    .with(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+                    .readValue(fitFields(json.readTree(in), type, paths).toString())
             : reader::readValue;
     if (value.files().isEmpty() || (value.files().isLone() && !wantsFile)) {
       return read.apply(value.bytes().stream());
@@ -294,12 +296,25 @@ final class Payloads {
    * A form has only named texts and files. So a list is its only field, and an object within the
    * payload is a text with JSON.
    */
-  private JsonNode fitFields(JsonNode fields, JavaType type) {
+  private JsonNode fitFields(JsonNode fields, JavaType type, Set<String> paths) {
     JsonNode schema = describe(type, Set.of());
     if (schema.has("items") && fields.size() == 1) {
       return fitField(fields.iterator().next(), schema);
     }
     ObjectNode fitted = json.createObjectNode();
+    List<String> takingFiles =
+        schema
+            .path("properties")
+            .propertyStream()
+            .filter(it -> it.getValue().path("format").asString("").equals("binary"))
+            .map(Map.Entry::getKey)
+            .toList();
+    if (fields.size() == 1
+        && paths.size() == 1
+        && takingFiles.size() == 1
+        && fields.propertyNames().stream().noneMatch(schema.path("properties")::has)) {
+      return fitted.set(takingFiles.getFirst(), fields.iterator().next());
+    }
     fields.forEachEntry(
         (name, field) -> fitted.set(name, fitField(field, schema.path("properties").path(name))));
     return fitted;

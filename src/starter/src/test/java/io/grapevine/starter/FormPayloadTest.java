@@ -35,6 +35,19 @@ class FormPayloadTest {
     assertThat(read(form, new TypeReference<List<Path>>() {}).getFirst()).hasSize(9);
   }
 
+  record Scale(Path video, boolean mute) {}
+
+  @Test
+  void loneFileFindsTheOnlyPathOfARecordButAMisspeltFieldIsRefused() {
+    var scale = new TypeReference<Scale>() {};
+    Content misspelt = JobSamples.form("{\"video\":null,\"muted\":\"true\"}", "/video");
+
+    assertThat(read(JobSamples.form("{\"any\":null}", "/any"), scale).video()).hasSize(9);
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> read(misspelt, scale))
+        .withMessageContaining("muted");
+  }
+
   @Test
   void formWithAFurtherFieldDoesNotFitAPath() {
     Content form = JobSamples.form("{\"any\":null,\"size\":\"7\"}", "/any");
