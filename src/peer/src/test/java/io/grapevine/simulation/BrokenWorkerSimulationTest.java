@@ -161,6 +161,24 @@ class BrokenWorkerSimulationTest {
   }
 
   @Test
+  void badInputEndsAtAProvenWorkerWhileTheOtherOneIsAway() {
+    simulateMany(
+        cluster -> {
+          SimulatedPeer laptop = cluster.healthy(Behaviour.HONEST, 1);
+          SimulatedPeer desktop = cluster.add(Behaviour.HONEST, ECHO, 1);
+          cluster.run(60, 3);
+          cluster.kill(laptop, Duration.ofDays(2));
+          cluster.run(1, 3);
+          // To the requester, bad files on which a command exits with 1 look just like this.
+          desktop.defect = NO_ENCODER;
+
+          cluster.run(3, 3);
+
+          assertThat(cluster.failed()).isEqualTo(3);
+        });
+  }
+
+  @Test
   void badInputHoldsUpNoGoodJobBesideAWorkerThatNeverStarts() {
     simulateMany(
         cluster -> {
