@@ -157,7 +157,7 @@ final class FileRetention implements Reclaimer, AutoCloseable {
       return config.maxResultsBytes();
     }
     return switch (database.blobs().place()) {
-      case FOLDER -> (room().free() + accounts.bytes(FileState.RESULTS) + freshBytes()) / 2;
+      case FOLDER -> (room().free() + accounts.bytes(FileState.EVICTABLE) + freshBytes()) / 2;
       case DATABASE -> 20L << 30;
       case BUCKET -> 1L << 40;
     };

@@ -48,7 +48,8 @@ import org.springframework.jdbc.core.RowMapper;
  *
  * <p>Only the bytes in rows count here, so no file pushes out a job; see {@link FileRetention}.
  * Before any success is deleted for its size, the large payloads of successes are dropped, since a
- * client comes back for the result. They are also dropped when SQLite's disk nears its reserve.
+ * client comes back for the result. They are also dropped when SQLite's disk nears its reserve. A
+ * success that its client has released is then deleted as a whole.
  *
  * <p>A tree counts as one job with the size of all, and the children follow when its root is
  * deleted. A job stays as long as its callback is pending, and until the jobs that wait for it have
@@ -155,6 +156,7 @@ final class Retention implements AutoCloseable {
       shrinkFile();
       return;
     }
+    deleteReleased();
     List<Account> accounts = count();
     accounts.forEach(this::deleteOld);
     List<Account> successes =
@@ -186,11 +188,10 @@ final class Retention implements AutoCloseable {
     boolean mayHaveExpired =
         changes > 0
             && (age.compareTo(config.keptFor()) > 0 || age.compareTo(config.deadKeptFor()) > 0);
-    DiskRoom disk = database.room();
     return countedRows <= QueueCounts.FEW_ROWS
         || changes > countedRows / GROWTH_PARTS
         || grownBytes.sum() > config.maxKeptBytes() / GROWTH_PARTS
-        || disk.forNewJobs() < disk.reserve()
+        || isDiskShort()
         || mayHaveExpired
         || age.compareTo(MAX_COUNT_AGE) > 0;
   }
@@ -222,6 +223,19 @@ final class Retention implements AutoCloseable {
     while (mayHaveMore && !task.isClosed()) {
       mayHaveMore = deleteOldest(account, Long.MAX_VALUE, before, EVERYTHING).jobs() > 0;
     }
+  }
+
+  private void deleteReleased() {
+    Sql oldest = tables.sql("oldest_released").with("limit", JOBS_PER_WRITE);
+    boolean mayHaveMore = true;
+    while (mayHaveMore && isDiskShort() && !task.isClosed()) {
+      mayHaveMore = delete(finished(oldest)).jobs() == JOBS_PER_WRITE;
+    }
+  }
+
+  private boolean isDiskShort() {
+    DiskRoom disk = database.room();
+    return disk.forNewJobs() < disk.reserve();
   }
 
   private void dropPayloads(List<Account> successes) {

@@ -427,6 +427,12 @@ WHERE outcome IS NOT NULL AND outcome = :outcome AND client = :client AND finish
   AND id NOT IN (SELECT job FROM ${schema}.callbacks WHERE next_attempt_at IS NOT NULL)
 ORDER BY finished_at LIMIT :limit
 
+-- name: oldest_released
+SELECT id, content_size, finished_at FROM ${schema}.jobs
+WHERE released = 1 AND outcome = 'SUCCEEDED' AND awaited IS NULL AND id NOT IN (SELECT job FROM ${schema}.callbacks WHERE next_attempt_at IS NOT NULL)
+  AND (SELECT 1 FROM ${schema}.jobs successor WHERE successor.payload_from = jobs.id AND successor.outcome IS NULL LIMIT 1) IS NULL
+ORDER BY finished_at LIMIT :limit
+
 -- name: spared_bytes
 SELECT coalesce(sum(content_size), 0) FROM ${schema}.jobs WHERE outcome IN ('SUCCEEDED', 'FAILED', 'REFUSED', 'CANCELLED', 'EXPIRED')
   AND client = :client AND finished_at >= :spared_since AND content_size > :max_small_size AND parent IS NULL

@@ -52,6 +52,8 @@ CREATE TABLE changed_files (
 UPDATE blobs SET kept_until = 1 WHERE kept_until = 0;
 CREATE INDEX blobs_due ON blobs (kept_until) WHERE kept_until <> 0;
 
+CREATE INDEX jobs_released ON jobs (outcome, finished_at) WHERE released = 1;
+
 -- Lists ----------------------------------------------------------------------------------------------------------------
 
 DROP INDEX jobs_dead;

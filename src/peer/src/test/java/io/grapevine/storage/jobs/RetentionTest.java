@@ -52,7 +52,7 @@ abstract class RetentionTest {
       JobStores.config(Duration.ZERO, 20, 1 << 20, LEASE);
 
   Database database;
-  private SqlJobStore store;
+  SqlJobStore store;
 
   @BeforeEach
   void open() {
@@ -288,7 +288,7 @@ abstract class RetentionTest {
     return InstantSource.fixed(START.plus(time));
   }
 
-  private void succeed(int number) {
+  void succeed(int number) {
     Content result = JobSamples.content("done");
     for (JobEvent event : StoredJobs.success(number, result)) {
       store.append(event, event instanceof JobEvent.Concluded ? result : null).join();

@@ -2,11 +2,15 @@ package io.grapevine.storage.jobs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.coordination.machine.DiskGauge;
+import io.grapevine.coordination.machine.DiskRoom;
+import io.grapevine.job.JobId;
 import io.grapevine.storage.sql.TestSql;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.test.util.ReflectionTestUtils;
 
 @Tag("slow")
 class SqliteRetentionTest extends RetentionTest {
@@ -40,6 +44,24 @@ class SqliteRetentionTest extends RetentionTest {
     assertThat(database.writer().stats().groups() - transactions).isLessThan(10);
     assertThat(pages("freelist_count")).isLessThan(2_600);
     assertThat(pages("page_count")).isLessThan(before);
+  }
+
+  @Test
+  void releasedSuccessIsDeletedOnlyWhenTheDiskIsShort() {
+    JobStoreConfig plenty = JobStores.config(LONG, 20, 1 << 20, LEASE);
+    for (int number = 1; number <= 2; number++) {
+      store.admit(StoredJobs.submitted(number), null, null).join();
+      succeed(number);
+    }
+    JobId released = StoredJobs.submitted(2).job();
+    store.release(released);
+    assertThat(apply(plenty)).isEmpty();
+
+    DiskRoom nearlyFull = new DiskRoom(200 << 20, 1 << 30);
+    ReflectionTestUtils.setField(database, "gauge", new DiskGauge(() -> nearlyFull));
+    JobTreesContract.await(() -> database.room().equals(nearlyFull));
+
+    assertThat(apply(plenty)).containsExactly(released);
   }
 
   private long pages(String pragma) {
