@@ -1,4 +1,4 @@
-"""Takes the README's picture of one document in the web UI. It needs Chromium with its driver."""
+"""Takes the tutorial's picture of one document in the web UI. It needs Chromium with its driver."""
 
 import base64
 import json
