@@ -2,7 +2,7 @@ package io.grapevine.coordination;
 
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.WorkType;
-import io.grapevine.membership.Payee;
+import io.grapevine.ledger.Payee;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

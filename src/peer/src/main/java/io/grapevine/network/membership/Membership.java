@@ -1,6 +1,7 @@
 package io.grapevine.network.membership;
 
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.ledger.Payee;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.Multiaddr;
@@ -10,7 +11,6 @@ import io.grapevine.libp2p.pnet.PrivateNetwork;
 import io.grapevine.membership.MemberList;
 import io.grapevine.membership.MembershipException;
 import io.grapevine.membership.NetworkMembers;
-import io.grapevine.membership.Payee;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.InstantSource;

@@ -7,7 +7,7 @@ import io.grapevine.coordination.Queues;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.StartBudget;
 import io.grapevine.job.WorkType;
-import io.grapevine.membership.Payee;
+import io.grapevine.ledger.Payee;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Sql;

@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.data.Digest;
+import io.grapevine.ledger.Payee;
 import io.grapevine.libp2p.gossip.config.GossipConfig;
 import io.grapevine.libp2p.host.DialException;
 import io.grapevine.libp2p.host.Host;
@@ -23,7 +24,6 @@ import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.pubsub.PubSubObserver;
 import io.grapevine.membership.Invitation;
 import io.grapevine.membership.MemberList;
-import io.grapevine.membership.Payee;
 import io.grapevine.membership.Rights;
 import io.grapevine.membership.Statement;
 import io.grapevine.testing.NoArchive;

@@ -11,7 +11,7 @@ import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.data.Digest;
-import io.grapevine.membership.Payee;
+import io.grapevine.ledger.Payee;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.UnreliableConnections;

@@ -7,7 +7,7 @@ import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobQueryBuilder;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
-import io.grapevine.membership.Payee;
+import io.grapevine.ledger.Payee;
 import io.grapevine.storage.sql.Database;
 import java.time.InstantSource;
 import java.util.ArrayList;

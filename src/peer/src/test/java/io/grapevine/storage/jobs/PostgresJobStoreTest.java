@@ -9,7 +9,7 @@ import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
-import io.grapevine.membership.Payee;
+import io.grapevine.ledger.Payee;
 import io.grapevine.scheduler.SchedulerEvent.Claimed;
 import io.grapevine.scheduler.SchedulerEvent.LanesSeen;
 import io.grapevine.storage.sql.Database;

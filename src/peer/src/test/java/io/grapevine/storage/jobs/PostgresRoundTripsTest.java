@@ -12,7 +12,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.data.Digest;
-import io.grapevine.membership.Payee;
+import io.grapevine.ledger.Payee;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestPostgres;

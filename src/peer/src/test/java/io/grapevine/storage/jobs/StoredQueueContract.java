@@ -28,7 +28,7 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.LogPiece;
 import io.grapevine.job.PackedContent;
 import io.grapevine.job.data.Bytes;
-import io.grapevine.membership.Payee;
+import io.grapevine.ledger.Payee;
 import io.grapevine.scheduler.SchedulerEffect.Claim;
 import io.grapevine.scheduler.SchedulerEvent.Claimed;
 import io.grapevine.scheduler.SchedulerEvent.Claimed.Rest;

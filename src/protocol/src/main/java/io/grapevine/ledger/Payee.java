@@ -1,4 +1,4 @@
-package io.grapevine.membership;
+package io.grapevine.ledger;
 
 import io.grapevine.libp2p.peer.PeerId;
 
