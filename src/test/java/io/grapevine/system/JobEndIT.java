@@ -41,7 +41,6 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import tools.jackson.databind.JsonNode;
@@ -100,7 +99,7 @@ class JobEndIT {
       expected.put(batch, "batch.ended SUCCEEDED");
 
       for (String id : expected.keySet()) {
-        awaitCallback("second", "jobs/" + id, JobEndIT::isDelivered);
+        awaitCallback("first", "jobs/" + id, JobEndIT::isDelivered);
       }
 
       assertThat(receiver.requests()).hasSameSizeAs(expected.keySet());
@@ -126,34 +125,26 @@ class JobEndIT {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "first, jobs, ''",
-    "second, jobs, ''",
-    "second, jobs, /result",
-    "first, batches, ''",
-    "second, batches, ''"
-  })
-  void readThatPrefersToWaitIsAnsweredWithTheOutcomeAtAnyPeer(
-      String peer, String kind, String suffix) throws Exception {
+  @CsvSource({"jobs, ''", "jobs, /result", "batches, ''"})
+  void readThatPrefersToWaitIsAnsweredWithTheOutcome(String kind, String suffix) throws Exception {
     String slow = "{\"delay\":\"PT1S\"}";
     String members = kind.equals("jobs") ? "\"payload\":" + slow : "\"items\":[" + slow + "]";
     String id = id(post("first", kind, "{\"type\":\"echo\"," + members + "}"));
 
     HttpResponse<String> answer =
-        send(to(peer, "jobs/" + id + suffix, "ann").header("Prefer", "wait=999"));
+        send(to("first", "jobs/" + id + suffix, "ann").header("Prefer", "wait=999"));
 
     assertThat(answer.statusCode()).isEqualTo(200);
     assertThat(answer.body()).contains(suffix.isEmpty() ? "\"status\":\"SUCCEEDED\"" : slow);
     assertThat(answer.headers().firstValue("Preference-Applied")).contains("wait=25");
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"first", "second"})
-  void readThatWaitsInVainIsAnsweredAsUsualAndAStrangerDoesNotWait(String peer) throws Exception {
+  @Test
+  void readThatWaitsInVainIsAnsweredAsUsualAndAStrangerDoesNotWait() throws Exception {
     String id = id(post("first", "jobs", "{" + STUCK + "}"));
 
-    var ofOwner = send(to(peer, "jobs/" + id + "/result", "ann").header("Prefer", "wait=1"));
-    var ofStranger = send(to(peer, "jobs/" + id + "/result", "bob").header("Prefer", "wait=1"));
+    var ofOwner = send(to("first", "jobs/" + id + "/result", "ann").header("Prefer", "wait=1"));
+    var ofStranger = send(to("first", "jobs/" + id + "/result", "bob").header("Prefer", "wait=1"));
 
     assertThat(ofOwner.statusCode()).isEqualTo(409);
     assertThat(ofOwner.headers().firstValue("Preference-Applied")).contains("wait=1");

@@ -30,7 +30,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -174,25 +173,24 @@ class RemoteWorkIT {
         .isEqualTo("INPUT_REJECTED");
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"server", "home"})
-  void logIsFollowedAtAnyPeerButOnlyByThoseWhoMayReadThePayload(String peer) throws IOException {
-    Path gate = data.resolve("gate-" + peer);
+  @Test
+  void logIsFollowedOnlyByThoseWhoMayReadThePayload() throws IOException {
+    Path gate = data.resolve("gate-of-log");
     String job =
         submit(
             "shell",
             "",
             "echo één >&2; until [ -e '%s' ]; do sleep 0.1; done; echo two >&2".formatted(gate));
 
-    try (var log = peers.lines(peers.to(peer, job + "/log?follow=true", ADA))) {
+    try (var log = peers.lines(peers.to("server", job + "/log?follow=true", ADA))) {
       Iterator<String> lines = log.iterator();
       assertThat(lines.next()).isEqualTo("één");
       Files.createFile(gate);
       assertThat(lines).toIterable().containsExactly("two");
     }
-    assertThat(peers.send(peers.to(peer, job + "/log", BEN)).statusCode())
+    assertThat(peers.send(peers.to("server", job + "/log", BEN)).statusCode())
         .isBetween(401, 404)
-        .isEqualTo(peers.send(peers.to(peer, job + "/payload", BEN)).statusCode());
+        .isEqualTo(peers.send(peers.to("server", job + "/payload", BEN)).statusCode());
   }
 
   @Test

@@ -20,7 +20,7 @@ class PeerHealthTest {
     /** The store makes the folder, so its gauge can only be replaced afterwards. */
     SmallDisk(FileFolder folder) {
       ReflectionTestUtils.setField(
-          folder, "gauge", new DiskGauge(() -> new DiskRoom(free, 1 << 30)));
+          folder.quota(), "gauge", new DiskGauge(() -> new DiskRoom(free, 1 << 30)));
     }
 
     @JobHandler("print")
