@@ -37,7 +37,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has refused jobs: {{ $labels.reason }}"
-          description: Its clients get 429 or 503, with the limit that was reached. Add workers or disk space, or raise that limit.
+          description: Its clients get 429 or 503, with the limit that was reached. Add workers or disk space, or raise that limit. A large map meets over_quota by design.
       - alert: GrapevineBucketFails
         expr: grapevine_bucket_failing > 0
         for: 1m

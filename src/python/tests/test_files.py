@@ -83,6 +83,12 @@ def test_map_releases_only_a_result_with_files_and_after_yielding_it(
     assert [sum(it.url.path.endswith("/release") for it in requests) for _ in results] == [0, 0, 1]
 
 
+def test_map_that_fails_releases_all_its_jobs(client: Client, requests: list[httpx.Request]) -> None:
+    with pytest.raises(GrapevineError):
+        list(client.map("invert", [-1, 1, 2]))
+    assert sum(it.url.path.endswith("/release") for it in requests) == 3
+
+
 def test_map_passes_more_files_than_the_quota_but_no_larger_one(tmp_path: Path) -> None:
     settings = "--server.port=0", "--grapevine.jobs.max-client-waiting-size=1MB", *ON_LOOPBACK
     values = [[os.urandom(300_000)] for _ in range(10)]

@@ -159,6 +159,9 @@ class AsyncClient:
             with contextlib.suppress(GrapevineError):
                 for job in pending.jobs:
                     await job.cancel()
+                # The caller has no id of these jobs, whose files would fill its quota for an hour.
+                for job in pending.jobs:
+                    await job._release_files()
 
     async def schedule(
         self,

@@ -72,8 +72,7 @@ final class MapCommand extends PeerCommand {
     // Later calls wait for a peer that is away, but a wrong address or key should show at once.
     var _ = peer.call("GET", "/queues/" + type);
     try (var journal = new MapJournal(target)) {
-      List<MapInput> inputs =
-          MapInput.of(files, journal.all().stream().map(MapJournal.Entry::input));
+      List<MapInput> inputs = MapInput.of(files, journal);
       try (var progress = new MapProgress(terminal, inputs)) {
         new MapRun(
                 new MapJobs(terminal, peer, template, progress),

@@ -134,7 +134,8 @@ record MapInput(Path file, long size, String name, String stem, String bareName)
    * Names the results. A file keeps its suffix if its result would otherwise collide with that of
    * another input, which may be one of an earlier run.
    */
-  static List<MapInput> of(SortedMap<String, Path> files, Stream<String> earlier) {
+  static List<MapInput> of(SortedMap<String, Path> files, MapJournal journal) {
+    Stream<String> earlier = journal.all().stream().map(MapJournal.Entry::input);
     Map<String, Integer> uses = new HashMap<>();
     Set<String> folders = new HashSet<>();
     for (String name : Stream.concat(files.keySet().stream(), earlier).distinct().toList()) {
@@ -146,7 +147,13 @@ record MapInput(Path file, long size, String name, String stem, String bareName)
     List<MapInput> inputs = new ArrayList<>();
     files.forEach(
         (name, file) -> {
-          boolean isShared = uses.getOrDefault(folded(withoutSuffix(name)), 0) > 1;
+          // A result that was saved without the suffix keeps its name, or it would stay behind, out
+          // of date.
+          boolean hasShortName =
+              journal.find(name).stream()
+                  .flatMap(it -> it.written().keySet().stream())
+                  .anyMatch(it -> !it.startsWith(name + ".") && !it.startsWith(name + "/"));
+          boolean isShared = !hasShortName && uses.getOrDefault(folded(withoutSuffix(name)), 0) > 1;
           String stem = isShared ? name : withoutSuffix(name);
           inputs.add(
               new MapInput(

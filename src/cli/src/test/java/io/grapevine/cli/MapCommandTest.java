@@ -126,6 +126,8 @@ class MapCommandTest {
 
     run(0, "map copy in/a.wav --save out");
     run(0, "map copy in/a.mp3 --save out");
+    write("in/a.wav", "changed");
+    run(0, "map copy in/a.wav --save out");
 
     assertThat(saved()).containsExactly("in/a.mp3.txt", "in/a.txt");
   }
