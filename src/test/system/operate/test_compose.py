@@ -135,6 +135,8 @@ def test_compose_commands_work_as_they_are_written(project, tmp_path):
     do(block("--scale worker=4"))
     do("docker compose ps --quiet worker | wc -l", "4")
     job()
+    do(block("docker compose rm"))
+    do("docker compose ps --all --quiet worker | wc -l", "(?m)^0$")
     do("docker compose down --volumes")
     do(block("docker-compose.postgres.yml"))
     for port in PORTS:

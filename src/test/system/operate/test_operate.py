@@ -37,7 +37,12 @@ UNUSED = {
 }
 BLOCKS = frozenset(UNUSED)
 # These blocks need another system.
-ELSEWHERE = {"network-key": "kubectl|docker", "access": "nas:8080", "monitoring": "scrape_configs|sum by"}
+ELSEWHERE = {
+    "network-key": "kubectl|docker",
+    "access": "nas:8080",
+    "proxy": "oauth2-proxy",
+    "monitoring": "scrape_configs|sum by",
+}
 # What the installer of Debian leaves on a server.
 BARE = """FROM {image}
 RUN apt-get update && apt-get install -y --no-install-recommends systemd systemd-sysv dbus libpam-systemd sudo openssh-server iproute2

@@ -214,8 +214,10 @@ class ModelSlotsIT {
         .untilAsserted(
             () -> {
               String latest = get("/api/v1/jobs").at("/items/0/id").asString();
-              assertThat(get("/api/v1/jobs/" + latest).path("waitsFor").toString())
-                  .contains("busy");
+              JsonNode job = get("/api/v1/jobs/" + latest);
+              // Until the chat has arrived, the latest job may be a batch that also waits.
+              assertThat(job.hasNonNull("children")).isFalse();
+              assertThat(job.path("waitsFor").toString()).contains("busy");
             });
   }
 

@@ -136,7 +136,7 @@ class SwaggerUiIT {
             .atMost(PATIENCE)
             .until(() -> fetch(location), state -> state.hasNonNull("finishedAt"));
     assertThat(ended.path("status").asString()).as(ended.toString()).isEqualTo("SUCCEEDED");
-    assertThat(ended.path("failed").asInt(0)).as(ended.toString()).isZero();
+    assertThat(ended.at("/children/failed").asInt(0)).as(ended.toString()).isZero();
   }
 
   private static JsonNode fetch(String address) {
