@@ -278,12 +278,18 @@ class JobPageIT extends PageFixture {
   }
 
   @Test
-  void inputIsShownAtAnotherPeerToo() {
+  void inputIsShownAtTheRequesterAndOnlyTheOutcomeElsewhere() {
     JobId job = submit("transcribe");
+    browser.open(page("laptop") + "#/jobs/" + job);
+    browser.see("\"file\": \"episode-12.mp3\"");
+    browser.open(page("studio"));
+    String read = "return fetch('api/v1/jobs/%s').then(answer => answer.ok)".formatted(job);
+    await().atMost(PATIENCE).until(() -> browser.script(read), "true"::equals);
 
     browser.open(page("studio") + "#/jobs/" + job);
 
-    browser.see("\"file\": \"episode-12.mp3\"");
+    browser.see("Only its outcome is known here.");
+    assertThat(browser.text()).doesNotContain("episode-12.mp3");
   }
 
   @Test
