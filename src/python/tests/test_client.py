@@ -235,12 +235,16 @@ def test_idempotency_key_works_with_a_form(client: Client, page: Path) -> None:
         once.submit(page, "fra")
 
 
-def test_form_from_curl_runs_with_the_defaults_of_its_queue(client: Client, page: Path) -> None:
-    api(client, "PUT", "queues/read-page", body=Body(JSON, [b'{"defaults": {"maxAttempts": 7}}']))
+def test_form_from_curl_runs_with_the_defaults_of_its_task_and_then_its_queue(
+    client: Client, page: Path
+) -> None:
+    defaults = b'{"defaults": {"maxAttempts": 7, "backoff": {"initial": "3s"}}}'
+    api(client, "PUT", "queues/read-page", body=Body(JSON, [defaults]))
     curl = ["curl", "-sf", "--noproxy", "*", "--oauth2-bearer", os.environ["GRAPEVINE_KEY"].strip()]
     form = [f"{client.url}/api/v1/queues/read-page/jobs", "-F", f"page=@{page}", "-F", "lang=deu"]
     job = client.job(json.loads(subprocess.check_output(curl + form))["id"])
-    assert (job.result(PATIENCE), job.state()["maxAttempts"]) == ("text .webp deu", 7)
+    assert (job.result(PATIENCE), job.state()["maxAttempts"]) == ("text .webp deu", 5)
+    assert job.state()["backoff"]["initial"] == "PT3S"
     assert read_page.submit(page).state()["maxAttempts"] == 5
 
 
