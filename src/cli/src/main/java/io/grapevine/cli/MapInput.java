@@ -1,5 +1,6 @@
 package io.grapevine.cli;
 
+import static io.grapevine.coordination.machine.FileLayout.folded;
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
@@ -10,12 +11,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.text.Normalizer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -172,11 +171,6 @@ record MapInput(Path file, long size, String name, String stem, String bareName)
 
   static String withoutSuffix(String name) {
     return SUFFIX.matcher(name).replaceFirst("");
-  }
-
-  /** Some file systems ignore the case of a name and its Unicode normalization form. */
-  static String folded(String name) {
-    return Normalizer.normalize(name, Normalizer.Form.NFC).toLowerCase(Locale.ROOT);
   }
 
   private static void require(boolean condition, String mistake) {

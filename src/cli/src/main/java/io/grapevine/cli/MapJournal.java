@@ -44,9 +44,6 @@ final class MapJournal implements Closeable {
   /** What a result depends on. The options of its job are no part of that. */
   record Work(String digest, String type, List<String> arguments) {}
 
-  /** A file as it was saved, and the work type whose result it was. */
-  record SavedFile(String digest, String type) {}
-
   /**
    * A job that has not been released yet.
    *
@@ -60,7 +57,7 @@ final class MapJournal implements Closeable {
    *
    * @param source the absolute path of the input
    * @param outputs the files of the result for this work, or none until all are saved
-   * @param written all files that were ever saved for this input, by their paths
+   * @param written the digests of all files that were ever saved for this input, by their paths
    */
   record Entry(
       String input,
@@ -68,14 +65,14 @@ final class MapJournal implements Closeable {
       Work work,
       @Nullable OpenJob job,
       List<String> outputs,
-      Map<String, SavedFile> written) {
+      Map<String, String> written) {
     Entry withJob(@Nullable OpenJob other) {
       return new Entry(input, source, work, other, outputs, written);
     }
 
     Entry withOutputs(Map<String, String> saved) {
-      Map<String, SavedFile> all = new TreeMap<>(written);
-      saved.forEach((path, digest) -> all.put(path, new SavedFile(digest, work.type())));
+      Map<String, String> all = new TreeMap<>(written);
+      all.putAll(saved);
       return new Entry(input, source, work, job, List.copyOf(saved.keySet()), all);
     }
   }

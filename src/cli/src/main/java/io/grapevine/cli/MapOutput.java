@@ -4,9 +4,9 @@ import static io.grapevine.cli.ListCommand.text;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import io.grapevine.cli.MapJournal.Entry;
-import io.grapevine.cli.MapJournal.SavedFile;
 import io.grapevine.cli.MapRun.FileFailedException;
 import io.grapevine.coordination.machine.Disk;
+import io.grapevine.coordination.machine.FileLayout;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.data.Digest;
 import java.io.ByteArrayInputStream;
@@ -162,7 +162,7 @@ final class MapOutput {
   }
 
   private static String unusedName(String name, Map<String, Integer> taken) {
-    int number = taken.merge(MapInput.folded(name), 1, Integer::sum);
+    int number = taken.merge(FileLayout.folded(name), 1, Integer::sum);
     return number == 1 ? name : unusedName(ResultOutput.numbered(name, number), taken);
   }
 
@@ -172,10 +172,10 @@ final class MapOutput {
     Map<String, String> saved = new LinkedHashMap<>();
     for (Output output : drafts.values()) {
       Path target = folder.resolve(output.path());
-      SavedFile earlier = entry.written().get(output.path());
+
       // A run that was killed may have saved this very file, without recording it.
       if (Files.exists(target, NOFOLLOW_LINKS)
-          && !hasDigest(target, earlier == null ? null : earlier.digest(), output.digest())) {
+          && !hasDigest(target, entry.written().get(output.path()), output.digest())) {
         throw new FileFailedException(
             "%s is in the way, and is not as this command has written it. Move it away."
                 .formatted(target));
@@ -187,14 +187,13 @@ final class MapOutput {
       Disk.createDirectories(target.resolveSibling(""));
       Files.move(draft.getKey(), target, StandardCopyOption.ATOMIC_MOVE);
     }
-    // The files of an earlier result of the same type would look like a part of this one.
+    // The files of an earlier result would look like a part of this one.
     if (saved.keySet().stream().allMatch(it -> it.startsWith(prefix))) {
-      for (Map.Entry<String, SavedFile> old : entry.written().entrySet()) {
+      for (Map.Entry<String, String> old : entry.written().entrySet()) {
         Path file = folder.resolve(old.getKey());
         if (folder.resolve(prefix).equals(file.getParent())
             && !saved.containsKey(old.getKey())
-            && old.getValue().type().equals(entry.work().type())
-            && hasDigest(file, old.getValue().digest())) {
+            && hasDigest(file, old.getValue())) {
           Files.delete(file);
         }
       }

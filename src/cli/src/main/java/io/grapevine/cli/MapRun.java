@@ -147,12 +147,12 @@ final class MapRun {
     if (earlier == null) {
       return new Entry(input.name(), source, work, null, List.of(), Map.of());
     }
-    if (!earlier.source().equals(source)
-        && !earlier.work().digest().equals(work.digest())
-        && output.hasAny(earlier)) {
+    boolean isOtherFile =
+        !earlier.source().equals(source) && !earlier.work().digest().equals(work.digest());
+    if ((isOtherFile || !earlier.work().type().equals(work.type())) && output.hasAny(earlier)) {
       throw new FileFailedException(
-          "Its result would replace that of %s. Delete that result, or save this one in another folder."
-              .formatted(earlier.source()));
+          "Its result would replace that of %s for %s. Save this one in another folder, or delete that one."
+              .formatted(earlier.work().type(), earlier.source()));
     }
     boolean isSame = earlier.work().equals(work);
     OpenJob job = earlier.job();
@@ -167,7 +167,7 @@ final class MapRun {
     }
     if (output.hasAny(earlier)) {
       progress.noteOnce(
-          "Some files have changed, or get other work than before. Their new results replace"
+          "Some files have changed, or get other fields than before. Their new results replace"
               + " earlier ones of the same name.");
     }
     release(input.name());

@@ -106,18 +106,13 @@ class MapCommandTest {
   }
 
   @Test
-  void resultOfAnotherTypeOrFolderIsNotDeleted() throws IOException {
-    for (String type : List.of("pages", "tables")) {
-      result = "'files':[{'place':'/0','name':'%s','digest':'%s'}]".formatted(type, digest("page"));
-      write("in/a.wav", json("{'json':[null],%s}".formatted(result)));
-      run(0, MAP.replace("copy", type));
-    }
-    assertThat(saved()).containsExactly("a/pages", "a/tables");
-
-    Files.delete(home.resolve("out/a/tables"));
-    Files.delete(home.resolve("in/a.wav"));
+  void resultOfAnotherTypeOrFolderIsNotReplaced() throws IOException {
+    run(0, MAP);
     write("next/a.wav", "other");
-    assertThat(run(1, "map pages next --save out")).contains("would replace that of");
+
+    assertThat(run(1, "map other in --save out")).contains("would replace that of copy");
+    assertThat(run(1, "map copy next --save out")).contains("would replace that of copy");
+    assertThat(payloads).containsExactly("sound");
   }
 
   @Test
@@ -178,7 +173,7 @@ class MapCommandTest {
   }
 
   @Test
-  void fileIsSkippedOnlyWhileItsContentTypeAndOutputRemain() throws IOException {
+  void fileIsSkippedOnlyWhileItsContentAndOutputRemain() throws IOException {
     run(0, MAP);
     assertThat(run(0, MAP + " -o priority=1")).contains("0 saved, 1 already done");
     write("in/a.wav", "new");
@@ -186,6 +181,7 @@ class MapCommandTest {
     assertThat(home.resolve("out/a.txt")).hasContent("new");
     Files.delete(home.resolve("out/a.txt"));
     run(0, MAP);
+    Files.delete(home.resolve("out/a.txt"));
     run(0, MAP.replace("copy", "other"));
 
     assertThat(payloads).containsExactly("sound", "new", "new", "new");

@@ -52,8 +52,7 @@ public final class FileLayout {
 
   /** Returns an unused path with this {@linkplain FileEntry#baseName base name}. */
   Path newPath(String name) throws IOException {
-    // Some file systems ignore the case of a name and its Unicode normalization form.
-    String key = Normalizer.normalize(name, Normalizer.Form.NFC).toLowerCase(Locale.ROOT);
+    String key = folded(name);
     if (taken.contains(key)) {
       taken.clear();
       // A copy of a folder is empty, and as private as the original.
@@ -68,5 +67,13 @@ public final class FileLayout {
           URI.create(
               folder.toUri() + HexFormat.of().withPrefix("%").formatHex(name.getBytes(UTF_8))));
     }
+  }
+
+  /**
+   * Returns a form in which two names are equal if a file system may take them for the same. Some
+   * ignore case and Unicode normalization.
+   */
+  public static String folded(String name) {
+    return Normalizer.normalize(name, Normalizer.Form.NFC).toLowerCase(Locale.ROOT);
   }
 }
