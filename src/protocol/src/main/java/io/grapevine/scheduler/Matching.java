@@ -265,7 +265,7 @@ final class Matching {
   private static boolean mayUseLastAttempt(
       KnownWorker worker, WaitingJob job, WorkerRegistry registry, Instant now) {
     return worker.reliability().deservesLastAttempt()
-        || (worker.reliability().hasSucceeded()
+        || (worker.reliability().mayHaveMetBadInput()
             && !registry.isInQuarantine(worker, it -> job.suits(it) && it.wasAvailable(now), now));
   }
 

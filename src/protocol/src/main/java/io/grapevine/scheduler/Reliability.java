@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
 final class Reliability {
   private static final int MIN_FAILURES = 3;
 
+  /** More failures in a row than this are hardly due to a few bad inputs. */
+  private static final int MAX_EXCUSED_FAILURES = 15;
+
   /**
    * A worker that is lost or times out has wasted much time, so that counts as so many failures.
    */
@@ -84,6 +87,11 @@ final class Reliability {
 
   boolean hasSucceeded() {
     return hasSucceededSince(Instant.MIN);
+  }
+
+  /** Whether it has worked before, and a few bad inputs can explain its failures since. */
+  boolean mayHaveMetBadInput() {
+    return hasSucceeded() && failuresInRow <= MAX_EXCUSED_FAILURES;
   }
 
   boolean hasSucceededSince(Instant time) {

@@ -18,8 +18,10 @@ import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.scheduler.SchedulerFixture.Machine;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The last attempt of a job that one worker has failed, and the quarantine of such a worker. */
@@ -152,6 +154,24 @@ class FailingWorkerTest {
     fixture.run(Duration.ofSeconds(10));
     assertThat(fixture.outcome(50)).isPresent();
     assertThat(fixture.scheduler.quarantines()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2, 2", "7, 0"})
+  void provenWorkerEndsAFewBadJobsButNoBacklogWhileTheOtherIsAway(int jobs, int ended) {
+    Machine laptop = healthyWorkerWithJob(Duration.ofSeconds(30));
+    Machine server = fixture.worker(2, 1, SECOND);
+    submit(2, 2);
+    fixture.run(Duration.ofMinutes(1));
+    assertThat(fixture.awards).containsExactly("1 at 1", "2 at 2");
+
+    fixture.lose(laptop);
+    server.failing(BROKEN);
+    submit(3, 2 + jobs);
+    fixture.run(Duration.ofHours(1));
+
+    assertThat(IntStream.range(3, 3 + jobs).filter(it -> fixture.outcome(it).isPresent()))
+        .hasSizeBetween(ended, 5);
   }
 
   @Test
