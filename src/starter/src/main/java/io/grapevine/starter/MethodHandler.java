@@ -324,7 +324,7 @@ final class MethodHandler implements WorkHandler {
   }
 
   private static Child childOf(JobBuilder job, boolean isLast, @Nullable String resultsIn) {
-    JobRequest request = ((PeerJobBuilder) job).asChild().completed();
+    JobRequest request = ((PeerJobBuilder) job).asChild();
     if (!OptionRules.mayBeListed(request.options())
         || request.idempotencyKey() != null
         || request.isBatch()) {

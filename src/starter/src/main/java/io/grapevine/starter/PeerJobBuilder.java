@@ -14,6 +14,7 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.Labels;
+import io.grapevine.job.OptionRules;
 import io.grapevine.job.ReaderName;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
@@ -65,12 +66,17 @@ final class PeerJobBuilder implements JobBuilder {
     return this;
   }
 
-  /** The request of a child, whose files follow the same rule as those of a result. */
+  /**
+   * The request of a child, whose files follow the same rule as those of a result. It has none of
+   * the client's fallbacks, since the requester would prefer them to the defaults of the queue.
+   */
   JobRequest asChild() {
     if (paths != null) {
       paths.requireAbsolute();
     }
-    return request();
+    JobRequest child = request();
+    return child.withOptions(
+        OptionRules.withDefaults(child.options(), client.declaredOptions(child.type())));
   }
 
   JobRequest request() {

@@ -169,9 +169,13 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
         this, new JobRequest(workType, payload, defaults(workType), name, null));
   }
 
+  JobOptions declaredOptions(WorkType type) {
+    return parts.get().handlers().defaults(type);
+  }
+
   private JobOptions defaults(WorkType type) {
     JobProperties limits = parts.get().limits();
-    JobOptions declared = parts.get().handlers().defaults(type);
+    JobOptions declared = declaredOptions(type);
     Duration longest = Comparables.min(BackoffPolicy.MAX_DEFAULT, limits.maxTimeout());
     BackoffPolicy usual = new BackoffPolicy(Comparables.min(FIRST_DELAY, longest), longest);
     return declared.toBuilder()

@@ -20,9 +20,12 @@ import io.grapevine.client.JobStatus;
 import io.grapevine.client.TestJobs;
 import io.grapevine.client.WorkException;
 import io.grapevine.coordination.Cron;
+import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.peer.Schedules;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.WorkType;
 import io.grapevine.starter.TestApplications.WithDatabase;
 import io.grapevine.starter.settings.WorkerProperties;
 import io.grapevine.testing.DocumentedCode;
@@ -122,6 +125,14 @@ class JobHandlerTest {
     @JobHandler("keyed-child")
     FanOut keyedChild() {
       return FanOut.of(List.of(jobs.job("none", null).idempotencyKey("key")));
+    }
+
+    @JobHandler("family")
+    FanOut family() {
+      return FanOut.of(
+          Stream.of("elsewhere", "impatient")
+              .map(it -> jobs.job(it, null).delay(Duration.ofHours(1)))
+              .toList());
     }
 
     @JobHandler("both")
@@ -300,6 +311,29 @@ class JobHandlerTest {
     assertThatExceptionOfType(JobFailedException.class)
         .isThrownBy(() -> run("party", List.of(new Pet("Max", -1))))
         .withMessageContaining("the age is negative");
+  }
+
+  @Test
+  void childGetsTheAttemptsOfItsHandlerOrElseOfItsQueue() {
+    Peer peer = context.getBean(Peer.class);
+    for (String type : List.of("elsewhere", "impatient")) {
+      peer.backend().queues().setDefaults(new WorkType(type), new Queues.Defaults(null, 2, null));
+    }
+
+    var parent = jobs.submit("family", null);
+
+    JobQuery children =
+        JobQuery.builder(9)
+            .scope(new JobQuery.Scope.ChildrenOf(ClientViews.internal(parent)))
+            .build();
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(
+            () ->
+                assertThat(peer.store().list(children).jobs())
+                    .map(it -> it.spec().options().maxAttempts())
+                    .containsExactlyInAnyOrder(2, 1));
+    jobs.cancel(parent);
   }
 
   @Test
