@@ -27,6 +27,7 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Priority;
 import io.grapevine.job.Progress;
+import io.grapevine.job.ReaderName;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
@@ -78,6 +79,26 @@ class EventCodecTest {
             () -> samples().stream().map(EventCodec::encode).collect(joining("\n", "", "\n")));
 
     assertThat(stored.lines().map(EventCodec::decode)).containsExactlyElementsOf(samples());
+  }
+
+  @Test
+  void storedEventsOfTheSecondSchemaAreDecoded() throws Exception {
+    JobOptions options =
+        JobSamples.OPTIONS.toBuilder().readers(List.of(new ReaderName("ben"))).build();
+    JobSpec shared = new JobSpec(job(7), JobSamples.ECHO, spec().payload(), options, null, "ada");
+    Failure noRoom = Failure.transientFailure(FailureCode.DEFERRED, Failure.AWAITS_ROOM);
+    List<JobEvent> events =
+        List.of(
+            new JobEvent.Submitted(job(7), START, shared, peer(1)),
+            new JobEvent.AttemptEnded(
+                job(7), START, ATTEMPT, AttemptEnd.HANDED_BACK, "no room", noRoom));
+
+    String stored =
+        Fixtures.read(
+            FILE.resolveSibling("events-schema-2.jsonl"),
+            () -> events.stream().map(EventCodec::encode).collect(joining("\n", "", "\n")));
+
+    assertThat(stored.lines().map(EventCodec::decode)).containsExactlyElementsOf(events);
   }
 
   @Test

@@ -62,17 +62,17 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Every later build must read the store of version 0.1, so the file with its dump never changes.
- */
+/** Every later build must read the store of each released schema, so their dumps never change. */
+@ParameterizedClass
+@CsvSource({"store-0.1.sql, 1", "store-schema-2.sql, 2"})
 class ReleasedStoreTest {
-  private static final Path FILE =
-      Path.of("src/peer/src/test/resources/io/grapevine/storage/jobs/store-0.1.sql");
+  private static final Path DUMPS =
+      Path.of("src/peer/src/test/resources/io/grapevine/storage/jobs");
   private static final Schedule.Id NIGHTLY = new Schedule.Id("nightly", "ada");
   private static final Content RESULT = JobSamples.content("done");
   private static final JobEvent.Submitted WAITING =
@@ -92,30 +92,32 @@ class ReleasedStoreTest {
   /** The file that all children of that parent share. It has two pieces, and so two checksums. */
   private static final String LOGO = "\0".repeat(StoreDump.ZERO_RUN) + "logo";
 
-  private static String dump;
+  private final int schema;
+  private final String dump;
 
-  private String url;
+  private final String url;
 
-  @BeforeAll
-  static void readDump(@TempDir Path folder) throws Exception {
-    dump = Fixtures.read(FILE, () -> record(folder));
-  }
-
-  @BeforeEach
-  void restore(@TempDir Path folder) throws IOException, SQLException {
+  ReleasedStoreTest(String file, int schema, @TempDir Path recording, @TempDir Path folder)
+      throws Exception {
+    this.schema = schema;
+    dump = Fixtures.read(DUMPS.resolve(file), () -> record(recording));
     StoreDump.restore(dump, folder);
     url = StoreDump.url(folder);
   }
 
   @Test
-  void storeOfTheFirstVersionIsRead() {
+  void storeIsRead() {
     try (Database database = Database.open(DatabaseConfig.of(url));
         SqlJobStore store = open(database)) {
       assertThat(store.result(JobSamples.job(1))).contains(RESULT);
       assertThat(store.history(JobSamples.job(5)))
           .containsSequence(StoredJobs.rewarded(5, RESULT, 7));
       assertThat(storageOf(store).queues().rewards(null, null, 10))
-          .containsExactly(new Earnings("", Payee.machine(JobSamples.peer(5)), 7));
+          .containsExactly(
+              new Earnings(
+                  schema == 1 ? "" : JobSamples.START.toString().substring(0, 7),
+                  Payee.machine(JobSamples.peer(5)),
+                  7));
       assertThat(storageOf(store).queues().all().values())
           .extracting(Queues.State::reward)
           .containsExactly(7L);
@@ -135,11 +137,13 @@ class ReleasedStoreTest {
   void idempotencyKeyRecallsItsJobOnlyForAnIdenticalRequest() {
     try (Database database = Database.open(DatabaseConfig.of(url));
         SqlJobStore store = open(database)) {
-      // The recorded request named a reader of another peer, which no request can do any more.
+      // The first store's request named a reader of another peer, which no request can do any more.
       var recorded =
-          new JobStore.Key(
-              order(3).key().orElseThrow().value(),
-              new Digest("5427634f7f7e42d36e981c06f5834139593183fd322d030c641ca5e55431e542"));
+          schema > 1
+              ? order(3).key().orElseThrow()
+              : new JobStore.Key(
+                  order(3).key().orElseThrow().value(),
+                  new Digest("5427634f7f7e42d36e981c06f5834139593183fd322d030c641ca5e55431e542"));
       assertThat(store.recall(recorded, id -> spec(order(3), id)).orElseThrow())
           .isEqualTo(new Submission.Repeated(store.find(JobSamples.job(6)).orElseThrow()));
       assertThat(recall(store, order(4))).isEqualTo(new Submission.KeyConflict(JobSamples.job(6)));
@@ -159,14 +163,14 @@ class ReleasedStoreTest {
         SqlJobStore store = open(database)) {
       JobSpec job = store.find(JobSamples.job(6)).orElseThrow().spec();
 
-      assertThat(job.options().readers()).isNull();
-      assertThat(Caller.named("ben").mayUse(job)).isFalse();
+      // In the first store, ben is a client of another peer.
+      assertThat(Caller.named("ben").mayUse(job)).isEqualTo(schema > 1);
       assertThat(
               TestSql.reads(database)
                   .sql("SELECT client FROM job_readers")
                   .query(String.class)
                   .list())
-          .containsExactly(subject);
+          .hasSameElementsAs(schema == 1 ? List.of(subject) : List.of(subject, "ben"));
     }
   }
 
@@ -179,7 +183,8 @@ class ReleasedStoreTest {
     String stored = EventCodec.encode(event);
 
     assertThat(stored).contains("\"readers\":[" + local + "]");
-    assertThat(dump).contains(stored.replace(local, remote.replace("eve", "ben")));
+    assertThat(dump)
+        .contains(schema > 1 ? stored : stored.replace(local, remote.replace("eve", "ben")));
     assertThat(EventCodec.encode(EventCodec.decode(stored.replace(local, remote + "," + local))))
         .isEqualTo(stored);
   }
@@ -220,7 +225,7 @@ class ReleasedStoreTest {
   }
 
   @Test
-  void filesOfTheFirstSchemaAreCountedAndOnlyTheSpentOneIsDeleted() {
+  void filesAreCountedAndOnlyTheSpentOneIsDeleted() {
     try (Database database = Database.open(DatabaseConfig.of(url));
         SqlJobStore store = open(database)) {
       var _ = store.backend.fileRetention.apply();
@@ -414,6 +419,8 @@ class ReleasedStoreTest {
       // This tree has another client, so that its children wait in a lane of their own.
       storeParent(store, 20, "eve", childrenWithFiles());
       runChild(store, owner, 21, ReleasedStoreTest::concatenate);
+      var _ = store.backend.fileRetention.apply();
+      store.release(JobSamples.job(1));
       storageOf(store).queues().setReward(JobSamples.ECHO, 7);
       store.admit(StoredJobs.submitted(5), null, award(5)).join();
       store.appendAll(StoredJobs.rewarded(5, RESULT, 7), RESULT).join();
