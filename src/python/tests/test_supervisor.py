@@ -614,3 +614,8 @@ def test_version_is_that_of_the_imported_sources_which_a_replacement_keeps(
     supervisor.reload(source)
     assert json.loads(supervisor.expect('"step"'))["version"] != supervisor.version
     assert run(supervisor, "return helper.SIDE").result == 2
+
+
+def test_task_that_enters_its_folder_leaves_the_next_one_in_the_project(shared: Supervisor) -> None:
+    body = "before = os.getcwd(); os.chdir(job.folder); return [os.getpid(), before]"
+    assert run(shared, body).result == run(shared, body).result

@@ -48,8 +48,13 @@ class Slot:
         signal.signal(signal.SIGINT, self.interrupt)
         faulthandler.register(signal.SIGQUIT)
         self.send(Ready(tasks, program.sources))
+        project = os.getcwd()
         while call := self.receive():
-            self.send(self.perform(call))
+            outcome = self.perform(call)
+            # A task may have entered its job's folder, which is about to be deleted.
+            with contextlib.suppress(OSError):
+                os.chdir(project)
+            self.send(outcome)
 
     def receive(self) -> Any:
         head = self.messages.read(LENGTH.size)
