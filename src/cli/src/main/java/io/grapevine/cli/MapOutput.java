@@ -18,6 +18,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -94,7 +95,13 @@ final class MapOutput {
         Download.save(output.bytes(), output.digest(), draft);
       }
       Map<String, String> saved = install(drafts, input.bareName() + "/", entry);
-      Disk.sync(folder.resolve(outputs.getFirst().path()).resolveSibling(""));
+      for (Path parent :
+          saved.keySet().stream()
+              .map(it -> folder.resolve(it).resolveSibling(""))
+              .distinct()
+              .toList()) {
+        Disk.sync(parent);
+      }
       return saved;
     } finally {
       downloads.release();
@@ -139,8 +146,9 @@ final class MapOutput {
             && value.valueStream().allMatch(JsonNode::isNull);
     Map<String, Integer> taken = new HashMap<>();
     List<Output> outputs = new ArrayList<>();
+    Iterator<String> names = namesOf(listing.path("files"), taken).iterator();
     for (JsonNode file : listing.path("files")) {
-      String name = unusedName(FileEntry.baseName(text(file, "name")), taken);
+      String name = names.next();
       Digest digest = new Digest(text(file, "digest"));
       outputs.add(new Output(prefix + name, digest.hex(), download(job + "/files/" + digest)));
       JsonPointer place = JsonPointer.compile(text(file, "place"));
@@ -159,6 +167,16 @@ final class MapOutput {
               new ByteArrayInputStream(json)));
     }
     return outputs;
+  }
+
+  private static List<String> namesOf(JsonNode files, Map<String, Integer> taken) {
+    List<String> paths = new ArrayList<>();
+    for (List<JsonNode> group : ResultOutput.groupsOf(files)) {
+      boolean needsOwn = group.size() > 1 && !paths.isEmpty();
+      String subfolder = needsOwn ? unusedName(ResultOutput.SUBFOLDER, taken) + "/" : "";
+      group.forEach(file -> paths.add(unusedName(subfolder + ResultOutput.nameOf(file), taken)));
+    }
+    return paths;
   }
 
   private static String unusedName(String name, Map<String, Integer> taken) {
@@ -187,15 +205,16 @@ final class MapOutput {
       Disk.createDirectories(target.resolveSibling(""));
       Files.move(draft.getKey(), target, StandardCopyOption.ATOMIC_MOVE);
     }
-    // The files of an earlier result would look like a part of this one.
-    if (saved.keySet().stream().allMatch(it -> it.startsWith(prefix))) {
-      for (Map.Entry<String, String> old : entry.written().entrySet()) {
-        Path file = folder.resolve(old.getKey());
-        if (folder.resolve(prefix).equals(file.getParent())
-            && !saved.containsKey(old.getKey())
-            && hasDigest(file, old.getValue())) {
-          Files.delete(file);
-        }
+    // The files of an earlier result would look like a part of this one. Only two single files stay
+    // side by side, as two formats of the same thing.
+    boolean isFolder = saved.keySet().stream().anyMatch(it -> it.startsWith(prefix));
+    for (Map.Entry<String, String> old : entry.written().entrySet()) {
+      Path file = folder.resolve(old.getKey());
+      if ((isFolder || old.getKey().startsWith(prefix))
+          && file.normalize().startsWith(folder.normalize())
+          && !saved.containsKey(old.getKey())
+          && hasDigest(file, old.getValue())) {
+        Files.delete(file);
       }
     }
     return saved;

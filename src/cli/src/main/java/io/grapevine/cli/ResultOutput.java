@@ -2,6 +2,7 @@ package io.grapevine.cli;
 
 import static io.grapevine.cli.ListCommand.text;
 
+import io.grapevine.coordination.machine.FileLayout;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.JobId;
@@ -10,12 +11,16 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ExitCode;
@@ -24,18 +29,20 @@ import tools.jackson.databind.JsonNode;
 
 /** Writes the result of a job to stdout or into a folder, for {@code result} and {@code submit}. */
 final class ResultOutput {
+  /** The folder for a group of files of which a name is taken. */
+  static final String SUBFOLDER = "files";
+
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
   private final Terminal terminal;
   private final PeerClient peer;
-  private final Map<String, Integer> lastNumbers = new HashMap<>();
+  private final Map<Path, Integer> lastNumbers = new HashMap<>();
 
   @Option(
       names = "--save",
       paramLabel = "DIR",
       description =
-          "Save the result's files in this folder, and print their paths. A name that is taken gets"
-              + " a number.")
+          "Save the result's files in this folder, and print their paths. Nothing is overwritten.")
   @Nullable Path folder;
 
   ResultOutput(Terminal terminal, PeerClient peer) {
@@ -65,14 +72,51 @@ final class ResultOutput {
               .at("/files/0/name")
               .stringValueOpt()
               .orElse(isJson ? "result.json" : FileEntry.NAMELESS);
-      save(path + "/result", name, result);
+      save(path + "/result", folder, name, result);
     } else {
       // The job itself lists only the first hundred files.
-      for (JsonNode file : peer.call("GET", path + "/result").path("files")) {
-        save(path + "/files/" + new Digest(text(file, "digest")), text(file, "name"), file);
+      for (List<JsonNode> group : groupsOf(peer.call("GET", path + "/result").path("files"))) {
+        Path place = folderFor(group, folder);
+        for (JsonNode file : group) {
+          save(path + "/files/" + new Digest(text(file, "digest")), place, nameOf(file), file);
+        }
       }
     }
     return ExitCode.OK;
+  }
+
+  /**
+   * Divides the files of a result as {@link FileLayout} does, so a name that is taken begins a
+   * further group. The files of a group may name each other, as a playlist names its segments. So
+   * only one that is alone in its group may be renamed.
+   */
+  static List<List<JsonNode>> groupsOf(JsonNode files) {
+    List<List<JsonNode>> groups = new ArrayList<>();
+    Set<String> taken = new HashSet<>();
+    for (JsonNode file : files) {
+      String name = FileLayout.folded(nameOf(file));
+      if (groups.isEmpty() || taken.contains(name)) {
+        groups.add(new ArrayList<>());
+        taken.clear();
+      }
+      taken.add(name);
+      groups.getLast().add(file);
+    }
+    return groups;
+  }
+
+  static String nameOf(JsonNode file) {
+    return FileEntry.baseName(text(file, "name"));
+  }
+
+  private Path folderFor(List<JsonNode> group, Path given) throws IOException {
+    Path target = terminal.folder().resolve(given);
+    boolean needsOwn =
+        group.size() > 1
+            && group.stream()
+                .anyMatch(
+                    it -> Files.exists(target.resolve(nameOf(it)), LinkOption.NOFOLLOW_LINKS));
+    return needsOwn ? given.resolve(reserve(target, SUBFOLDER, true).getFileName()) : given;
   }
 
   private void explainFailure(JsonNode job) {
@@ -111,15 +155,14 @@ final class ResultOutput {
   }
 
   /** A file gets its name only when it is complete and has the right digest. */
-  private void save(String path, String name, JsonNode file) throws IOException {
-    Path given = Objects.requireNonNull(folder);
+  private void save(String path, Path given, String name, JsonNode file) throws IOException {
     Path target = Files.createDirectories(terminal.folder().resolve(given));
     Path partial = target.resolve(UUID.randomUUID() + ".part");
     Path saved;
     try (var bar = new ProgressBar(terminal, "Downloading")) {
       bar.expect(file.path("size").asLong(0));
       Download.save(bar.track(new Download(peer, path, PATIENCE)), text(file, "digest"), partial);
-      saved = reserve(target, FileEntry.baseName(name));
+      saved = reserve(target, FileEntry.baseName(name), false);
       Files.move(partial, saved, StandardCopyOption.ATOMIC_MOVE);
     } finally {
       Files.deleteIfExists(partial);
@@ -128,12 +171,13 @@ final class ResultOutput {
   }
 
   /** Creates the first of a.png, a-2.png, a-3.png and so on that does not exist. */
-  private Path reserve(Path target, String name) throws IOException {
+  private Path reserve(Path target, String name, boolean isFolder) throws IOException {
     while (true) {
-      int number = lastNumbers.merge(name, 1, Integer::sum);
+      int number = lastNumbers.merge(target.resolve(name), 1, Integer::sum);
 
       try {
-        return Files.createFile(target.resolve(numbered(name, number)));
+        Path path = target.resolve(numbered(name, number));
+        return isFolder ? Files.createDirectory(path) : Files.createFile(path);
       } catch (FileAlreadyExistsException _) {
         // The next number may be free.
       }

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -496,6 +497,22 @@ class ClientCommandsTest {
     assertThat(out.resolve("a.txt")).hasContent("old");
     assertThat(out.resolve("a-4.txt")).hasContent("new");
     assertThat(home.toFile().list()).containsExactly("out");
+  }
+
+  @Test
+  void saveGivesFilesThatMayNameEachOtherASubfolderRatherThanNumbers() {
+    var files =
+        Stream.of("a.m3u8", "a.ts")
+            .map(it -> Map.of("place", "/" + it, "name", it, "digest", digest("new")))
+            .toList();
+    answer(200, Map.of("result", Map.of("files", files)));
+    answer("/api/v1/jobs/" + JOB + "/result", 200, _ -> Map.of("files", files));
+    answer("/api/v1/jobs/" + JOB + "/files/" + digest("new"), 200, _ -> "new");
+
+    for (String folder : List.of("out", "out/files", "out/files-2")) {
+      assertThat(run("result ID --save out")).isZero();
+      assertThat(user.out().lines()).containsExactly(folder + "/a.m3u8", folder + "/a.ts");
+    }
   }
 
   @ParameterizedTest

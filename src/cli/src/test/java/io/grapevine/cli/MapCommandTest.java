@@ -103,6 +103,24 @@ class MapCommandTest {
     write("in/a.wav", json("{'json':[null,null],%s}".formatted(result)));
     run(0, MAP);
     assertThat(saved()).containsExactly("a/p-2.png", "a/p.png");
+
+    result = "'mediaType':'application/json'";
+    write("in/a.wav", "[]");
+    run(0, MAP);
+    assertThat(saved()).containsExactly("a.json");
+  }
+
+  @Test
+  void filesThatMayNameEachOtherKeepTheirNames() throws IOException {
+    String pair =
+        "{'place':'/%s','name':'a.m3u8','digest':'#'},{'place':'/%s','name':'a.ts','digest':'#'}"
+            .replace("#", digest("page"));
+    result = "'files':[%s,%s]".formatted(pair.formatted(0, 1), pair.formatted(2, 3));
+    write("in/a.wav", json("{'json':[null,null,null,null],%s}".formatted(result)));
+
+    run(0, MAP);
+
+    assertThat(saved()).containsExactly("a/a.m3u8", "a/a.ts", "a/files/a.m3u8", "a/files/a.ts");
   }
 
   @Test
@@ -311,7 +329,7 @@ class MapCommandTest {
 
   private List<String> saved() throws IOException {
     Path out = home.resolve("out");
-    try (var files = Files.walk(out, 2)) {
+    try (var files = Files.walk(out, 3)) {
       return files
           .filter(Files::isRegularFile)
           .map(it -> out.relativize(it).toString())
