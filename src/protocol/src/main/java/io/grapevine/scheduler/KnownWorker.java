@@ -253,14 +253,17 @@ final class KnownWorker {
   /**
    * Whether the failures of another worker are compared with those of this one. One that has not
    * succeeded yet proves little, and so counts only beside another such worker, and while it is
-   * around. An absent one stops counting once the other has succeeded without it. Otherwise each
-   * replaced pod would let some bad input stall its successor for a day.
+   * around. If both have succeeded, an absent one counts only if it has done well during these very
+   * failures. Otherwise they may be due to bad input, which would stall the only worker that is
+   * left for a day.
    */
   boolean isBaselineFor(KnownWorker other, Instant at) {
-    return reliability.hasSucceeded()
-        ? at.isBefore(availableAt.plus(PROOF_LIFETIME))
-            && !other.reliability.hasSucceededSince(availableAt.plus(ABSENCE_GRACE))
-        : hasRun && wasAvailable(at) && !other.reliability.hasSucceeded();
+    if (!reliability.hasSucceeded()) {
+      return hasRun && wasAvailable(at) && !other.reliability.hasSucceeded();
+    }
+    boolean hasDoneBetter =
+        !other.reliability.hasSucceeded() || reliability.hasSucceededBeside(other.reliability);
+    return wasAvailable(at) || (hasDoneBetter && at.isBefore(availableAt.plus(PROOF_LIFETIME)));
   }
 
   Instant availableAt() {

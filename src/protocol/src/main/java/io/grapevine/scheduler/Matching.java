@@ -249,24 +249,13 @@ final class Matching {
     workers.removeIf(
         one ->
             registry.isInQuarantine(one, job::suits, now)
-                && ((job.isLastRetry() && !mayUseLastAttempt(one, job, registry, now))
+                && ((job.isLastRetry() && !one.reliability().deservesLastAttempt())
                     || isDelayedUntil(one.reliability().nextTrialAt(), now)));
     if (workers.stream()
         .anyMatch(one -> !job.hasTried(one.id()) && (one.free(now) > 0 || one.hasRoom()))) {
       workers.removeIf(one -> job.hasTried(one.id()));
     }
     return workers;
-  }
-
-  /**
-   * Whether a trial may use up a job. A worker that has succeeded before may do so while all better
-   * ones are away, or a few bad inputs would wait for them for a day.
-   */
-  private static boolean mayUseLastAttempt(
-      KnownWorker worker, WaitingJob job, WorkerRegistry registry, Instant now) {
-    return worker.reliability().deservesLastAttempt()
-        || (worker.reliability().mayHaveMetBadInput()
-            && !registry.isInQuarantine(worker, it -> job.suits(it) && it.wasAvailable(now), now));
   }
 
   private List<Option> options(WaitingJob job, WorkerRegistry registry, Instant now) {

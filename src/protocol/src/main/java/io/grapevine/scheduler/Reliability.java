@@ -31,9 +31,6 @@ import org.jspecify.annotations.Nullable;
 final class Reliability {
   private static final int MIN_FAILURES = 3;
 
-  /** More failures in a row than this are hardly due to a few bad inputs. */
-  private static final int MAX_EXCUSED_FAILURES = 15;
-
   /**
    * A worker that is lost or times out has wasted much time, so that counts as so many failures.
    */
@@ -57,6 +54,8 @@ final class Reliability {
   private static final Duration NEW_CODE_INTERVAL = Duration.ofMinutes(5);
 
   private Instant succeededAt = Instant.MIN;
+  private Instant workFailedAt = Instant.MIN;
+  private Instant suspectSince = Instant.MAX;
   private String codeVersion = "";
   private Instant nextNewCodeAt = Instant.MIN;
   private boolean isCodeUntried;
@@ -86,16 +85,12 @@ final class Reliability {
   }
 
   boolean hasSucceeded() {
-    return hasSucceededSince(Instant.MIN);
+    return succeededAt.isAfter(Instant.MIN);
   }
 
-  /** Whether it has worked before, and a few bad inputs can explain its failures since. */
-  boolean mayHaveMetBadInput() {
-    return hasSucceeded() && failuresInRow <= MAX_EXCUSED_FAILURES;
-  }
-
-  boolean hasSucceededSince(Instant time) {
-    return succeededAt.isAfter(time);
+  /** Whether its latest run has succeeded, at a time when the other worker already kept failing. */
+  boolean hasSucceededBeside(Reliability other) {
+    return succeededAt.isAfter(workFailedAt) && succeededAt.isAfter(other.suspectSince);
   }
 
   /** Whether a trial may use up the last attempt of a job, because it has a fair chance. */
@@ -119,6 +114,9 @@ final class Reliability {
     if (isOnTrial) {
       interval = interval.next();
     }
+    if (!isSuspect()) {
+      suspectSince = now;
+    }
     if (isOnTrial || !isSuspect()) {
       nextTrialAt = now.plus(interval.delay());
     }
@@ -129,6 +127,7 @@ final class Reliability {
       return;
     }
     lostAt = isLoss ? now : lostAt;
+    workFailedAt = isLoss ? workFailedAt : now;
     failuresInRow++;
     weightInRow += isLoss ? SILENCE_WEIGHT : 1;
     failureRate += SMOOTHING * (1 - failureRate);

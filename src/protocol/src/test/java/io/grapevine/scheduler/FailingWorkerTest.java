@@ -21,7 +21,6 @@ import java.time.Duration;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The last attempt of a job that one worker has failed, and the quarantine of such a worker. */
@@ -157,21 +156,24 @@ class FailingWorkerTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"2, 2", "7, 0"})
-  void provenWorkerEndsAFewBadJobsButNoBacklogWhileTheOtherIsAway(int jobs, int ended) {
+  @ValueSource(booleans = {true, false})
+  void absentWorkerCountsBesideAProvenOneOnlyIfItHasSucceededDuringItsFailures(
+      boolean hasSucceededMeanwhile) {
     Machine laptop = healthyWorkerWithJob(Duration.ofSeconds(30));
     Machine server = fixture.worker(2, 1, SECOND);
     submit(2, 2);
-    fixture.run(Duration.ofMinutes(1));
+    fixture.run(Duration.ofSeconds(hasSucceededMeanwhile ? 10 : 40));
     assertThat(fixture.awards).containsExactly("1 at 1", "2 at 2");
 
-    fixture.lose(laptop);
     server.failing(BROKEN);
-    submit(3, 2 + jobs);
-    fixture.run(Duration.ofHours(1));
+    submit(3, 20);
+    fixture.run(Duration.ofSeconds(25));
+    fixture.lose(laptop);
+    fixture.run(Duration.ofMinutes(5));
 
-    assertThat(IntStream.range(3, 3 + jobs).filter(it -> fixture.outcome(it).isPresent()))
-        .hasSizeBetween(ended, 5);
+    // Job 3 has lost its last attempt with the laptop.
+    assertThat(IntStream.rangeClosed(4, 20).filter(it -> fixture.outcome(it).isPresent()))
+        .hasSize(hasSucceededMeanwhile ? 0 : 17);
   }
 
   @Test
