@@ -13,6 +13,7 @@ import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.storage.sql.StoreLock;
 import io.grapevine.storage.sql.WriteBatch;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -50,6 +51,12 @@ final class FileRetention implements Reclaimer, AutoCloseable {
 
   private static final Duration MAX_WAIT = Duration.ofSeconds(2);
 
+  /**
+   * A full disk costs results only after this time, because a job that writes without end would
+   * take all that is freed. Stalled trees wait longer.
+   */
+  private static final Duration MIN_FULL_TIME = Duration.ofMinutes(5);
+
   private final Database database;
   private final SqlJobFiles files;
   private final JobStoreConfig config;
@@ -63,6 +70,11 @@ final class FileRetention implements Reclaimer, AutoCloseable {
   private final Map<FileState, Long> evicted = new ConcurrentHashMap<>();
   private volatile FileAccounts accounts = FileAccounts.EMPTY;
   private volatile long resultsLimit = Long.MAX_VALUE;
+
+  private final UsualRoom usualRoom = new UsualRoom();
+
+  /** When the disk last had room for new jobs, or was given some. Guarded by this. */
+  private Instant hadRoomAt = Instant.MIN;
 
   /** Whether a part of this pass has run out of time. Guarded by this. */
   private boolean isBehind;
@@ -157,7 +169,11 @@ final class FileRetention implements Reclaimer, AutoCloseable {
       return config.maxResultsBytes();
     }
     return switch (database.blobs().place()) {
-      case FOLDER -> (room().free() + accounts.bytes(FileState.EVICTABLE) + freshBytes()) / 2;
+      case FOLDER ->
+          usualRoom.update(
+                  room().free() + accounts.bytes(FileState.EVICTABLE) + freshBytes(),
+                  clock.instant())
+              / 2;
       case DATABASE -> 20L << 30;
       case BUCKET -> 1L << 40;
     };
@@ -178,7 +194,11 @@ final class FileRetention implements Reclaimer, AutoCloseable {
   private void makeRoom() {
     DiskRoom disk = room();
     free(FileState.DISPOSABLE, disk.reserve() - disk.forNewJobs());
-    if (room().forNewJobs() <= 0) {
+    Instant now = clock.instant();
+    if (room().forNewJobs() > 0) {
+      hadRoomAt = now;
+    } else if (now.minus(MIN_FULL_TIME).isAfter(hadRoomAt)) {
+      hadRoomAt = now;
       // Within its reserve, the disk has no room for the rows of children and results either.
       demands.add(new Demand(disk.free() - disk.aboveReserve(), Purpose.ACCEPTED_JOB));
     }

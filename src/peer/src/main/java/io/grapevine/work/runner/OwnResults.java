@@ -87,9 +87,9 @@ final class OwnResults {
   }
 
   /**
-   * Notes that a run has failed for lack of room. All disposable files give way to its job, and up
-   * to half of the others that can, until the room has doubled. Call it once the workspace is
-   * deleted.
+   * Notes that a run has failed for lack of room. All disposable files give way to its job, and the
+   * others as far as they take more than half of the room, until its own has doubled. Call it once
+   * the workspace is deleted.
    *
    * @param wasFull whether this disk was seen full. If not, only disposable files give way
    * @return false if the job will get no more room, so that it has really failed
@@ -103,7 +103,10 @@ final class OwnResults {
     long more =
         Math.max(
             disposable - disposable / 20,
-            wasFull ? Math.min(disk.free(), disposable + others / 2) : 0);
+            wasFull
+                ? Math.min(
+                    disk.free(), (disposable + others - Math.max(0, disk.aboveReserve())) / 2)
+                : 0);
     if (disk.aboveReserve() > 0 && (needs.containsKey(job) || more < disk.free() / 10)) {
       needs.put(job, 0L);
       return false;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.coordination.Child;
 import io.grapevine.coordination.machine.DiskGauge;
 import io.grapevine.coordination.machine.DiskRoom;
+import io.grapevine.coordination.machine.Sweeps;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
@@ -98,6 +99,32 @@ class SqliteJobFilesTest extends JobFilesContract {
         database.folder().quota(), "disk", (Supplier<DiskRoom>) database::room);
 
     assertThat(retain(PLENTY, AFTER_THE_HOUR)).containsExactly("A", "dead");
+  }
+
+  @Test
+  void diskThatIsFullForAWhileCostsNoResult() {
+    run("ada", "a", file("A"));
+    ReflectionTestUtils.setField(
+        database.folder().quota(), "disk", (Supplier<DiskRoom>) database::room);
+    Instant start = Instant.now().plus(AFTER_THE_HOUR);
+    AtomicReference<Instant> now = new AtomicReference<>(start);
+    Duration week = Duration.ofDays(7);
+    var defaults = new JobStoreConfig(week, week, 1_000, 1 << 30, null, week, true);
+    store.backend.fileRetention.close();
+    Sweeps.unpinJobs(database.folder());
+    var retention =
+        new FileRetention(
+            database, store.backend.tables.files, defaults, () -> requireNonNull(now.get()));
+
+    for (long mebibytes : List.of(900, 0)) {
+      leaveMebibytesFree(mebibytes);
+      var _ = retention.apply();
+    }
+    assertThat(stored()).containsExactly("A");
+
+    now.set(start.plus(Duration.ofHours(25)));
+    var _ = retention.apply();
+    assertThat(stored()).isEmpty();
   }
 
   private void leaveMebibytesFree(long mebibytes) {

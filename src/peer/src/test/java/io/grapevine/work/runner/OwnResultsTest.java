@@ -73,7 +73,15 @@ class OwnResultsTest {
     disk.expiring = 0;
 
     assertThat(admits(1)).isTrue();
-    assertThat(disk.room).isEqualTo(SIZE + (50 << 20));
+    assertThat(disk.room).isEqualTo(SIZE / 2 + (50 << 20));
+  }
+
+  @Test
+  void runThatHadMoreRoomThanAllResultsEvictsNone() {
+    disk.room = 600 << 20;
+    disk.oldResults = 500 << 20;
+
+    assertThat(results.ranOut(JobSamples.job(1), true)).isFalse();
   }
 
   @Test
