@@ -1,14 +1,18 @@
 package io.grapevine.cli;
 
 import io.grapevine.cli.MapRun.FileFailedException;
+import io.grapevine.job.Failure;
 import io.grapevine.job.data.Digest;
 import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.Semaphore;
 import java.util.function.UnaryOperator;
@@ -40,6 +44,11 @@ final class MapJobs {
   /** The ids of the jobs that are awaited or not yet released, the oldest first. */
   private final NavigableSet<String> open = new ConcurrentSkipListSet<>();
 
+  /** The jobs that were cancelled to make room, and are not yet released. */
+  private final Set<String> withdrawn = ConcurrentHashMap.newKeySet();
+
+  private volatile int maxOpen = Integer.MAX_VALUE;
+  private volatile boolean doJobsSplit;
   private volatile long lastReleaseAt = System.nanoTime();
 
   MapJobs(Terminal terminal, PeerClient peer, MapTemplate template, MapProgress progress) {
@@ -52,12 +61,20 @@ final class MapJobs {
   /** Submits a file as soon as the peer has room for it, and returns the id of its job. */
   String submit(MapInput input, Digest digest, String key)
       throws IOException, InterruptedException {
-    int megabytes = Math.clamp(input.size() >> 20, 1, MEGABYTES_AT_ONCE);
+    int megabytes =
+        maxOpen < Integer.MAX_VALUE
+            ? MEGABYTES_AT_ONCE
+            : Math.clamp(input.size() >> 20, 1, MEGABYTES_AT_ONCE);
     uploads.acquire(megabytes);
     try {
       for (int tries = 1; ; tries++) {
+        while (open.size() >= maxOpen) {
+          Patience.pause(1);
+        }
         try {
-          return send(input, digest, key);
+          String id = send(input, digest, key);
+          open.add(id);
+          return id;
         } catch (CallException refused) {
           requireHope(refused, tries);
           Patience.pause(tries);
@@ -118,14 +135,42 @@ final class MapJobs {
       if (job.path("outcomeOnly").asBoolean(false)) {
         throw new CallException("The peer has deleted job " + id + ".", 404, "/job-not-found");
       }
+      if (job.hasNonNull("children")) {
+        doJobsSplit = true;
+      }
       if (job.hasNonNull("finishedAt")) {
         return job;
+      }
+      if (doJobsSplit && job.path("waitsFor").asString("").contains(Failure.NO_ROOM)) {
+        withdrawNewerHalf(releasedBefore);
       }
       if (releasedBefore == lastReleaseAt && open.lower(id) == null && job.hasNonNull("waitsFor")) {
         progress.noteOnce("The next job waits. " + job.path("waitsFor").asString(""));
       }
       Patience.pause(1); // A busy peer answers without waiting.
     }
+  }
+
+  /**
+   * The parts of many split jobs can fill the peer's disk, so that none of them can finish. Then
+   * the newer ones give way, and fewer are submitted from now on.
+   */
+  private synchronized void withdrawNewerHalf(long releasedBefore) throws IOException {
+    List<String> ids = List.copyOf(open);
+    if (releasedBefore == lastReleaseAt && withdrawn.isEmpty() && ids.size() > 1) {
+      progress.noteOnce(
+          "The peer has no room for the parts of so many jobs, so some begin again later.");
+      maxOpen = ids.size() / 2;
+      for (String id : ids.subList(maxOpen, ids.size()).reversed()) {
+        withdrawn.add(id);
+        cancel(id);
+      }
+      withdrawn.retainAll(open);
+    }
+  }
+
+  boolean isWithdrawn(String id) {
+    return withdrawn.contains(id);
   }
 
   void cancel(String id) throws IOException {
@@ -136,6 +181,7 @@ final class MapJobs {
     change(id, "release");
     lastReleaseAt = System.nanoTime();
     open.remove(id);
+    withdrawn.remove(id);
   }
 
   /** It does no harm if the job is gone, or is not in the state for this action. */

@@ -226,8 +226,9 @@ final class MapRun {
     Entry submitted = journal.record(entry.withJob(new OpenJob(open.key(), open.options(), id)));
     JsonNode job = jobs.await(id);
     if (!job.path("status").asString("").equals("SUCCEEDED")) {
-      if (entry.job() != null) {
-        return false; // An earlier run has submitted it, perhaps to code that is mended now.
+      // An earlier run may have submitted it to code that is mended now.
+      if (entry.job() != null || jobs.isWithdrawn(id)) {
+        return false;
       }
       throw new FileFailedException("%s (job %s)".formatted(job.path("error").asString(""), id));
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.grapevine.job.Failure;
 import io.grapevine.job.data.Digest;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -44,6 +45,7 @@ class MapCommandTest {
   private final HttpServer peer;
   private volatile String result = "'files':[{'place':'','name':'copy.txt'}]";
   private volatile int room = Integer.MAX_VALUE;
+  private volatile int roomForTrees = Integer.MAX_VALUE;
   private volatile int bytesUntilCut = Integer.MAX_VALUE;
   private volatile boolean servesRanges = true;
 
@@ -298,6 +300,17 @@ class MapCommandTest {
     assertThat(savedAtRelease).map(List::size).containsExactly(1, 2, 3);
   }
 
+  @Test
+  void splitJobsThatBlockEachOtherGiveWayToTheOldest() throws IOException {
+    for (String name : List.of("b", "c", "d")) {
+      write("in/" + name, name);
+    }
+    roomForTrees = 1;
+
+    assertThat(run(0, MAP)).contains("4 saved");
+    assertThat(cancelled).contains("1", "2", "3").doesNotContain("0");
+  }
+
   @ParameterizedTest
   @CsvSource({"true", "false"})
   void cutDownloadContinuesEvenIfTheRangeIsIgnored(boolean isServed) throws IOException {
@@ -370,6 +383,14 @@ class MapCommandTest {
   }
 
   private String job(String id) {
+    if (roomForTrees < Integer.MAX_VALUE && !cancelled.contains(id)) {
+      if (keys.size() < 4) {
+        return "{}";
+      }
+      if (keys.size() - savedAtRelease.size() > roomForTrees) {
+        return json("{'children':{},'waitsFor':'%s'}".formatted(Failure.AWAITS_ROOM));
+      }
+    }
     String payload = payloads.get(Integer.parseInt(id));
     String status = payload.equals("bad") || cancelled.contains(id) ? "FAILED" : "SUCCEEDED";
     return json(

@@ -31,9 +31,17 @@ public record Failure(
    */
   public static final String SCHEMA_ATTRIBUTE = "payload-schema";
 
+  /**
+   * Words in each reason for which a job waits for its requester's disk. The command {@code map}
+   * looks for them.
+   */
+  public static final String NO_ROOM = "has no room for";
+
   /** The detail with which a peer's own worker defers a job whose result would not fit. */
   public static final String AWAITS_ROOM =
-      "the disk of this peer has no room for further results, until finished jobs are released,"
+      "the disk of this peer "
+          + NO_ROOM
+          + " further results, until finished jobs are released,"
           + " deleted or an hour old";
 
   private static final int MAX_SCHEMA_LENGTH = 64;

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.coordination.machine.DiskFullException;
+import io.grapevine.job.Failure;
 import io.grapevine.job.JobId;
 import io.grapevine.scheduler.StalledTrees;
 import io.grapevine.storage.sql.Sql;
@@ -130,7 +131,9 @@ final class ParentWatch implements AutoCloseable {
   /** Clients read this, so it leaves the details of the store to the log. */
   private static String obstacle(Exception failure) {
     if (isDiskFull(failure)) {
-      return "The disk of the requester has no room for its children or their results. Free some"
+      return "The disk of the requester "
+          + Failure.NO_ROOM
+          + " its children or their results. Free some"
           + " space, or cancel the job.";
     }
     return "The requester cannot store its children or their results, and keeps trying. Its log"

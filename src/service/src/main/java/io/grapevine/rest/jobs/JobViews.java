@@ -8,6 +8,7 @@ import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.StoredQueue.Wait;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Contact;
+import io.grapevine.job.Failure;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
@@ -77,12 +78,12 @@ final class JobViews {
       Instant nextAttemptAt = job.attempts().isEmpty() ? null : wait.dueAt();
       return new Circumstances(WaitText.of(job, wait), job.refusals(), nextAttemptAt, null);
     }
-    if (job.openAttempt()
-            .map(Job.Attempt::lapse)
-            .filter(it -> it.contact() == Contact.RESULT_WAITING)
-            .isPresent()
-        && store.files().outage().isPresent()) {
-      return new Circumstances(WaitText.BUCKET, job.refusals(), null, null);
+    if (isResultWaiting(job)) {
+      String reason =
+          store.files().outage().isPresent()
+              ? WaitText.BUCKET
+              : job.openAttempt().flatMap(it -> WaitText.of(it, names)).orElse(null);
+      return new Circumstances(reason, job.refusals(), null, null);
     }
     JobId retriedBy = job.status().isDead() ? store.retriedBy(job.id()).orElse(null) : null;
     return new Circumstances(
@@ -93,6 +94,19 @@ final class JobViews {
         job.isParent() ? store.trees().counts(job.id()) : null,
         null,
         null);
+  }
+
+  private static boolean isResultWaiting(Job job) {
+    return job.openAttempt()
+        .map(Job.Attempt::lapse)
+        .filter(it -> it.contact() == Contact.RESULT_WAITING)
+        .isPresent();
+  }
+
+  private static boolean isDeferredForRoom(Job job) {
+    return job.outcome() == null
+        && !job.attempts().isEmpty()
+        && job.attempts().getLast().detail().contains(Failure.AWAITS_ROOM);
   }
 
   /** Like {@link #stored}, but asks the scheduler why the job waits if it is in the queue. */
@@ -107,16 +121,15 @@ final class JobViews {
           obstacle.get(), List.of(), null, null, stored(job).children(), null, null);
     }
     if (job.isParent() && job.outcome() == null) {
-      // A parent without a running child waits for whatever its next child waits for.
+      // A parent waits for whatever its next child waits for, unless other children are working.
       JobTrees.Counts children = store.trees().counts(job.id());
       Optional<Circumstances> next =
-          children.running() > 0
-              ? Optional.empty()
-              : store
-                  .trees()
-                  .firstUnfinished(job.id())
-                  .flatMap(store::find)
-                  .map(this::circumstances);
+          store
+              .trees()
+              .firstUnfinished(job.id())
+              .flatMap(store::find)
+              .filter(it -> children.running() == 0 || isResultWaiting(it))
+              .map(this::circumstances);
       return new Circumstances(
           next.map(Circumstances::waitsFor).orElse(null),
           next.map(Circumstances::refusals).orElse(List.of()),
@@ -125,6 +138,10 @@ final class JobViews {
           children,
           null,
           null);
+    }
+    if (isDeferredForRoom(job)) {
+      return new Circumstances(
+          "It waits because " + Failure.AWAITS_ROOM + ".", job.refusals(), null, null);
     }
     boolean mayWait = job.status() == JobStatus.QUEUED || job.status() == JobStatus.SOLICITING;
     return (mayWait ? service.waitReason(job.id()) : Optional.<WaitReason>empty())

@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.joining;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.StoredQueue;
+import io.grapevine.job.Failure;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
@@ -81,7 +82,7 @@ public final class WaitText {
   }
 
   /** The sentence for an open attempt; empty while its worker is heard and at work. */
-  static Optional<String> of(Job.Attempt attempt, PeerNames names) {
+  public static Optional<String> of(Job.Attempt attempt, PeerNames names) {
     return Optional.ofNullable(attempt.lapse())
         .map(
             lapse -> {
@@ -94,8 +95,8 @@ public final class WaitText {
                     "The worker %s was lost: it has been silent since %s. The job continues when that worker returns, or when another one is free."
                         .formatted(worker, since);
                 case RESULT_WAITING ->
-                    "The result waits at %s, because the disk of the requester has no room for it. Free some space there."
-                        .formatted(worker);
+                    "The result waits at %s, because the disk of the requester %s it. Free some space there."
+                        .formatted(worker, Failure.NO_ROOM);
               };
             });
   }
