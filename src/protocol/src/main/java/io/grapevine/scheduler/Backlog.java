@@ -14,7 +14,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * The due jobs that wait in the store. <em>A job stays there until it has a worker</em>, so the
@@ -126,7 +125,7 @@ final class Backlog {
       // Only the first job has waited at that place, so a job in memory need not wait for a whole
       // claim.
       FairQueue.Place next = lane.grants.isEmpty() ? lane.place : fairQueue.newPlace(lane.spec());
-      fairQueue.add(lane.id, KindQueue.of(lane.spec(), Set.of()), next, lane.waiting());
+      fairQueue.add(lane.id, KindQueue.of(lane.spec()), next, lane.waiting());
     } else {
       fairQueue.remove(lane.id);
       if (lane.grants.isEmpty()) {

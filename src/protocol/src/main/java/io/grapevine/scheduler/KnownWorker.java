@@ -60,6 +60,9 @@ final class KnownWorker {
   /** For this long, an absent worker that has succeeded still shows that the work can be done. */
   private static final Duration PROOF_LIFETIME = Duration.ofDays(1);
 
+  /** For this long, it counts beside any worker that has never succeeded. */
+  private static final Duration REBOOT_TIME = Duration.ofMinutes(10);
+
   /**
    * A slot expires this much earlier here than at the worker, to leave time for the award to
    * travel.
@@ -253,17 +256,18 @@ final class KnownWorker {
   /**
    * Whether the failures of another worker are compared with those of this one. One that has not
    * succeeded yet proves little, and so counts only beside another such worker, and while it is
-   * around. If both have succeeded, an absent one counts only if it has done well during these very
-   * failures. Otherwise they may be due to bad input, which would stall the only worker that is
-   * left for a day.
+   * around. An absent one counts for long only if it has done well during these very failures.
+   * Otherwise they may be due to bad input, which would stall the only worker that is left.
    */
   boolean isBaselineFor(KnownWorker other, Instant at) {
     if (!reliability.hasSucceeded()) {
       return hasRun && wasAvailable(at) && !other.reliability.hasSucceeded();
     }
-    boolean hasDoneBetter =
-        !other.reliability.hasSucceeded() || reliability.hasSucceededBeside(other.reliability);
-    return wasAvailable(at) || (hasDoneBetter && at.isBefore(availableAt.plus(PROOF_LIFETIME)));
+    if (reliability.hasSucceededBeside(other.reliability)) {
+      return at.isBefore(availableAt.plus(PROOF_LIFETIME));
+    }
+    return at.isBefore(
+        availableAt.plus(other.reliability.hasSucceeded() ? ABSENCE_GRACE : REBOOT_TIME));
   }
 
   Instant availableAt() {

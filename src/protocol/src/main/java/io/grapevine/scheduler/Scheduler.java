@@ -341,7 +341,7 @@ public final class Scheduler {
     if (!wantsSlot) {
       fairQueue.remove(id);
     } else {
-      queue.await(id, KindQueue.of(job.spec, job.backingOff()));
+      queue.await(id, KindQueue.of(job.spec, job.backingOff(), job.isLastRetry()));
     }
     deadlines.set(id, job.nextDeadline());
     setIdle(job, !job.hasWorker() && !job.isOver());

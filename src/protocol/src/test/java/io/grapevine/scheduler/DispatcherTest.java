@@ -157,13 +157,13 @@ class DispatcherTest {
     JobSpec other = new JobSpec(id, kind(number).type(), job.payload(), job.options(), null, "ada");
     others.put(id, other);
     queue.enter(other);
-    queue.await(id, KindQueue.of(other, Set.of()));
+    queue.await(id, KindQueue.of(other));
   }
 
   /** This job waits, in a network of thousands of workers. */
   private Dispatcher dispatcher(JobSpec waiting) {
     queue.enter(waiting);
-    queue.await(waiting.id(), KindQueue.of(waiting, Set.of()));
+    queue.await(waiting.id(), KindQueue.of(waiting));
     return new Dispatcher(
         config.self(),
         _ -> 3_200,

@@ -142,9 +142,8 @@ class FailingWorkerTest {
   }
 
   @Test
-  void quarantineEndsADayAfterTheHealthyWorkerHasLeft() {
+  void quarantineOfANewcomerEndsTenMinutesAfterTheHealthyWorkerHasLeft() {
     fixture.lose(healthyWorkerWithJob(SECOND));
-    fixture.run(Duration.ofDays(1).minusMinutes(10));
     fixture.worker(2, 1, SECOND).failing(REJECTED);
     submit(2, 50);
     fixture.run(Duration.ofSeconds(595));
@@ -169,11 +168,25 @@ class FailingWorkerTest {
     submit(3, 20);
     fixture.run(Duration.ofSeconds(25));
     fixture.lose(laptop);
-    fixture.run(Duration.ofMinutes(5));
+    fixture.run(Duration.ofMinutes(12));
 
     // Job 3 has lost its last attempt with the laptop.
     assertThat(IntStream.rangeClosed(4, 20).filter(it -> fixture.outcome(it).isPresent()))
         .hasSize(hasSucceededMeanwhile ? 0 : 17);
+  }
+
+  @Test
+  void sparedLastAttemptsKeepNoOtherJobFromItsTrial() {
+    fixture.lose(healthyWorkerWithJob(SECOND));
+    Machine newcomer = fixture.worker(2, 1, SECOND).failing(BROKEN);
+    submit(2, 3);
+    fixture.run(Duration.ofMinutes(2));
+
+    newcomer.failing(null);
+    submit(4, 4);
+    fixture.run(Duration.ofSeconds(20));
+
+    assertThat(fixture.succeeded()).isEqualTo(4);
   }
 
   @Test
@@ -247,7 +260,7 @@ class FailingWorkerTest {
     fixture.lose(healthyWorkerWithJob(SECOND));
     Machine broken = fixture.worker(2, 1, SECOND).failing(BROKEN);
     submit(2, jobs);
-    fixture.run(Duration.ofMinutes(10));
+    fixture.run(Duration.ofMinutes(5));
     assertThat(fixture.scheduler.quarantines()).hasSize(1);
 
     broken.failing(null).runCode("mended");

@@ -17,16 +17,28 @@ import java.util.Set;
  * @param kibibytes the size of the payloads, rounded up, since some workers accept only small ones
  * @param backingOff the workers that must not get these jobs yet, because they declined or failed
  *     them
+ * @param isLastRetry whether they have one attempt left, which a worker in quarantine does not get
  */
 public record KindQueue(
-    Kind kind, Set<PeerId> workers, String client, int kibibytes, Set<PeerId> backingOff) {
-  public static KindQueue of(JobSpec job, Set<PeerId> backingOff) {
+    Kind kind,
+    Set<PeerId> workers,
+    String client,
+    int kibibytes,
+    Set<PeerId> backingOff,
+    boolean isLastRetry) {
+  /** The queue of a job that has had no attempt. */
+  public static KindQueue of(JobSpec job) {
+    return of(job, Set.of(), false);
+  }
+
+  public static KindQueue of(JobSpec job, Set<PeerId> backingOff, boolean isLastRetry) {
     return new KindQueue(
         Kind.of(job),
         job.options().workers(),
         job.client(),
         sizeClass(job.payload().size()),
-        backingOff);
+        backingOff,
+        isLastRetry);
   }
 
   /**

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.data.Digest;
 import java.nio.ByteBuffer;
-import java.util.Set;
 import java.util.StringJoiner;
 
 /**
@@ -27,7 +26,7 @@ public final class Lanes {
 
   /** The lane in which a job begins to wait. It is even, and never negative. */
   public static long of(JobSpec job) {
-    KindQueue queue = KindQueue.of(job, Set.of());
+    KindQueue queue = KindQueue.of(job);
     // Lanes are stored, so the text must not depend on how Java prints a record.
     StringJoiner alike = new StringJoiner("\n");
     alike

@@ -180,7 +180,8 @@ class FairQueueTest {
   }
 
   private static KindQueue kindQueue(String type, String client) {
-    return new KindQueue(new Kind(new WorkType(type), List.of()), Set.of(), client, 1, Set.of());
+    return new KindQueue(
+        new Kind(new WorkType(type), List.of()), Set.of(), client, 1, Set.of(), false);
   }
 
   private void add(Priority priority, String client, int count) {

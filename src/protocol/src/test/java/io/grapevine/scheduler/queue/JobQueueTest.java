@@ -12,7 +12,6 @@ import io.grapevine.testing.JobSamples;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class JobQueueTest {
@@ -103,7 +102,7 @@ class JobQueueTest {
   }
 
   private void await(int number, int size) {
-    queue.await(job(number), KindQueue.of(spec(number, size), Set.of()));
+    queue.await(job(number), KindQueue.of(spec(number, size)));
   }
 
   /** Starts all jobs that may start. */
