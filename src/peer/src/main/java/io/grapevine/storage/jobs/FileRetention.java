@@ -74,7 +74,7 @@ final class FileRetention implements Reclaimer, AutoCloseable {
   private final UsualRoom usualRoom = new UsualRoom();
 
   /** When the disk last had room for new jobs, or was given some. Guarded by this. */
-  private Instant hadRoomAt = Instant.MIN;
+  private Instant hadRoomAt;
 
   /** Whether a part of this pass has run out of time. Guarded by this. */
   private boolean isBehind;
@@ -85,11 +85,16 @@ final class FileRetention implements Reclaimer, AutoCloseable {
     this.database = database;
     this.files = files;
     this.config = config;
+    this.hadRoomAt = clock.instant();
     this.clock = clock;
+    // The results that were kept before this start show how much room the disk has had.
+    readAccounts();
+    var _ = usualRoom.update(2 * accounts.bytes(FileState.RESULTS), hadRoomAt);
   }
 
   void start() {
     if (isInFolder()) {
+
       database.folder().quota().reclaimBy(this);
     }
     task.start();
@@ -104,6 +109,7 @@ final class FileRetention implements Reclaimer, AutoCloseable {
     CompletableFuture<Boolean> pass = requireNonNull(nextPass.getAndSet(new CompletableFuture<>()));
     try {
       isBehind = false;
+
       review();
       deleteUnused();
       resultsLimit = resultsLimit();

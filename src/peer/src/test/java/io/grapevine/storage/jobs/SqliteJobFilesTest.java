@@ -102,7 +102,7 @@ class SqliteJobFilesTest extends JobFilesContract {
   }
 
   @Test
-  void diskThatIsFullForAWhileCostsNoResult() {
+  void diskThatIsFullForAWhileCostsNoResultEvenAtARestart() {
     run("ada", "a", file("A"));
     ReflectionTestUtils.setField(
         database.folder().quota(), "disk", (Supplier<DiskRoom>) database::room);
@@ -120,6 +120,8 @@ class SqliteJobFilesTest extends JobFilesContract {
       leaveMebibytesFree(mebibytes);
       var _ = retention.apply();
     }
+    var restarted = new FileRetention(database, store.backend.tables.files, defaults, () -> start);
+    var _ = restarted.apply();
     assertThat(stored()).containsExactly("A");
 
     now.set(start.plus(Duration.ofHours(25)));
