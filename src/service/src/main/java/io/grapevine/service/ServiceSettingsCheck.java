@@ -60,7 +60,7 @@ final class ServiceSettingsCheck
 
   private static List<String> serverMistakes(Environment environment) {
     Binder binder = Binder.get(environment);
-    List<String> mistakes = new ArrayList<>();
+    List<String> mistakes = new ArrayList<>(CommandArgumentsCheck.mistakes(environment));
     if (binder.bind("server.port", Integer.class).orElse(0) > MAX_PORT) {
       mistakes.add("server.port must be at most %s.".formatted(MAX_PORT));
     }

@@ -1,13 +1,16 @@
 package io.grapevine.service;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.starter.settings.StartupException;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,6 +20,7 @@ import org.springframework.boot.context.properties.bind.BindException;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.env.OriginTrackedMapPropertySource;
+import org.springframework.boot.env.YamlPropertySourceLoader;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.support.GenericApplicationContext;
@@ -24,6 +28,7 @@ import org.springframework.core.env.MutablePropertySources;
 import org.springframework.core.env.SimpleCommandLinePropertySource;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
+import org.springframework.core.io.ByteArrayResource;
 
 public class SettingsCheckTest {
 
@@ -64,6 +69,32 @@ public class SettingsCheckTest {
     } catch (StartupException | BindException failure) {
       return Objects.requireNonNull(new StartupFailureAnalyzer().analyze(failure)).getDescription();
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      quoteCharacter = '`',
+      value = {
+        "16:9, in quotes",
+        "off, in quotes",
+        "1.10, in quotes",
+        "null, in quotes",
+        "'${GAIN:-6}', to the shell",
+        "'\\${GAIN:-6}',",
+        "-9,",
+        "'16:9',",
+        "'',"
+      })
+  void argumentOfACommandIsRefusedIfItWouldNotArriveAsItIsWritten(
+      String argument, @Nullable String advice) throws IOException {
+    String yaml =
+        "grapevine.process.commands.convert:\n  arguments: [ffmpeg, %s]".formatted(argument);
+    StandardEnvironment environment = environment(Map.of(), Map.of());
+    new YamlPropertySourceLoader()
+        .load("file", new ByteArrayResource(yaml.getBytes(UTF_8)))
+        .forEach(environment.getPropertySources()::addFirst);
+
+    assertThat(mistakes(environment)).matches(advice == null ? "" : ".*" + advice + ".");
   }
 
   private static String mistakesOfVariable(String name) {

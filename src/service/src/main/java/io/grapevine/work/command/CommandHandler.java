@@ -23,6 +23,7 @@ import io.grapevine.work.WorkResult;
 import java.io.File;
 import java.io.IOException;
 import java.io.Reader;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -201,6 +202,7 @@ public final class CommandHandler implements ReadinessReporter {
     Path output = input.resolveSibling("output" + suffixOf("output").orElse(""));
     try {
       await(start(input, output, slot, job), job);
+      requireNoFurtherOutputs(output);
       if (!Files.isRegularFile(output)) {
         throw WorkFailedException.retryable(
             "The command exited with code 0, but wrote no file to {output}.");
@@ -210,6 +212,20 @@ public final class CommandHandler implements ReadinessReporter {
       throw WorkFailedException.retryable(
               "The worker cannot keep the command's result: " + failed.getMessage())
           .causedBy(failed);
+    }
+  }
+
+  /** A playlist would otherwise succeed without its segments. */
+  private static void requireNoFurtherOutputs(Path output) throws IOException {
+    try (DirectoryStream<Path> files =
+        Files.newDirectoryStream(output.resolveSibling(""), "output*")) {
+      for (Path file : files) {
+        if (!file.equals(output)) {
+          throw WorkFailedException.permanent(
+              "The command wrote %s, but only %s becomes its result. Let it pack its files into an archive or delete the others, or return a list of them from a Python task."
+                  .formatted(file.getFileName(), output.getFileName()));
+        }
+      }
     }
   }
 

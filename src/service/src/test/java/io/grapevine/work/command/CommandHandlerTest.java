@@ -103,6 +103,12 @@ class CommandHandlerTest {
   }
 
   @Test
+  void filesBesideTheOutputFailTheJobRatherThanGetLost() {
+    assertThatThrownBy(() -> handler("sh", "-c", "touch $0 $0-1.ts", "{output}.m3u8").run(job))
+        .hasMessageContaining("output.m3u8-1.ts");
+  }
+
+  @Test
   void argumentsPassThroughNoShell() throws Exception {
     WorkResult result = handler("echo", "$HOME;", "*").run(job);
 
