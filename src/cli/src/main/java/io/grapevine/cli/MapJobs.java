@@ -29,6 +29,9 @@ final class MapJobs {
   /** A file is sent at least so often, since the standstill may have been an outage. */
   private static final int MIN_TRIES = 3;
 
+  /** These take a minute, whereas the peer fails a tree without room after ten. */
+  private static final int MAX_POLLS_WITHOUT_ROOM = 6;
+
   /**
    * Small files are sent side by side, which hides the round trips. A large one is sent alone, so
    * that several cannot use up the room before any is whole.
@@ -47,7 +50,9 @@ final class MapJobs {
   /** The jobs that were cancelled to make room, and are not yet released. */
   private final Set<String> withdrawn = ConcurrentHashMap.newKeySet();
 
-  private volatile int maxOpen = Integer.MAX_VALUE;
+  /** It is halved and grows again like TCP's congestion window (AIMD). Written under the lock. */
+  private volatile double maxOpen = Double.POSITIVE_INFINITY;
+
   private volatile boolean doJobsSplit;
   private volatile long lastReleaseAt = System.nanoTime();
 
@@ -62,13 +67,13 @@ final class MapJobs {
   String submit(MapInput input, Digest digest, String key)
       throws IOException, InterruptedException {
     int megabytes =
-        maxOpen < Integer.MAX_VALUE
+        Double.isFinite(maxOpen)
             ? MEGABYTES_AT_ONCE
             : Math.clamp(input.size() >> 20, 1, MEGABYTES_AT_ONCE);
     uploads.acquire(megabytes);
     try {
       for (int tries = 1; ; tries++) {
-        while (open.size() >= maxOpen) {
+        while (open.size() + 1 > maxOpen) {
           Patience.pause(1);
         }
         try {
@@ -129,6 +134,7 @@ final class MapJobs {
   /** Waits until a job has ended, and returns it. The caller has to {@link #release} it. */
   JsonNode await(String id) throws IOException {
     open.add(id);
+    int pollsWithoutRoom = 0;
     while (true) {
       long releasedBefore = lastReleaseAt;
       JsonNode job = call("/jobs/" + id, it -> it.header("Prefer", "wait=10"));
@@ -141,7 +147,12 @@ final class MapJobs {
       if (job.hasNonNull("finishedAt")) {
         return job;
       }
-      if (doJobsSplit && job.path("waitsFor").asString("").contains(Failure.NO_ROOM)) {
+      if (releasedBefore != lastReleaseAt) {
+        pollsWithoutRoom = 0;
+      } else if (doJobsSplit
+          && job.path("waitsFor").asString("").contains(Failure.NO_ROOM)
+          && ++pollsWithoutRoom >= MAX_POLLS_WITHOUT_ROOM) {
+        pollsWithoutRoom = 0;
         withdrawNewerHalf(releasedBefore);
       }
       if (releasedBefore == lastReleaseAt && open.lower(id) == null && job.hasNonNull("waitsFor")) {
@@ -153,19 +164,19 @@ final class MapJobs {
 
   /**
    * The parts of many split jobs can fill the peer's disk, so that none of them can finish. Then
-   * the newer ones give way, and fewer are submitted from now on.
+   * the newer ones give way, and fewer are submitted for a while.
    */
   private synchronized void withdrawNewerHalf(long releasedBefore) throws IOException {
     List<String> ids = List.copyOf(open);
     if (releasedBefore == lastReleaseAt && withdrawn.isEmpty() && ids.size() > 1) {
       progress.noteOnce(
           "The peer has no room for the parts of so many jobs, so some begin again later.");
-      maxOpen = ids.size() / 2;
-      for (String id : ids.subList(maxOpen, ids.size()).reversed()) {
+      int kept = ids.size() / 2;
+      maxOpen = kept;
+      for (String id : ids.subList(kept, ids.size()).reversed()) {
         withdrawn.add(id);
         cancel(id);
       }
-      withdrawn.retainAll(open);
     }
   }
 
@@ -179,9 +190,17 @@ final class MapJobs {
 
   void release(String id) throws IOException {
     change(id, "release");
+    noteRelease(id);
+  }
+
+  private synchronized void noteRelease(String id) {
     lastReleaseAt = System.nanoTime();
     open.remove(id);
-    withdrawn.remove(id);
+    if (!withdrawn.remove(id)) {
+      // It grows slowly, because each halving wastes work.
+      double before = maxOpen;
+      maxOpen = before + 0.25 / before;
+    }
   }
 
   /** It does no harm if the job is gone, or is not in the state for this action. */

@@ -7,6 +7,7 @@ import io.grapevine.cli.MapJournal.Entry;
 import io.grapevine.cli.MapRun.FileFailedException;
 import io.grapevine.coordination.machine.Disk;
 import io.grapevine.coordination.machine.FileLayout;
+import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.data.Digest;
 import java.io.ByteArrayInputStream;
@@ -22,6 +23,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -81,8 +83,9 @@ final class MapOutput {
     Map<Path, Output> drafts = new LinkedHashMap<>();
     downloads.acquire();
     try {
+      boolean isFolder = ResultOutput.hasFilesWithin(result);
       List<Output> outputs =
-          result.at("/files/0/place").asString("").isEmpty()
+          !isFolder
               ? List.of(
                   new Output(
                       input.resultWith(suffixOf(result, input)),
@@ -94,7 +97,12 @@ final class MapOutput {
         drafts.put(draft, output);
         Download.save(output.bytes(), output.digest(), draft);
       }
-      Map<String, String> saved = install(drafts, input.bareName() + "/", entry);
+      Map<String, String> saved = install(drafts, entry);
+      // An empty list of files is plain JSON. A single file may be another format, and deletes
+      // nothing.
+      if (result.has("files") ? isFolder : Content.isJson(text(result, "mediaType"))) {
+        deleteEarlier(folder.resolve(input.bareName()), saved.keySet(), entry);
+      }
       for (Path parent :
           saved.keySet().stream()
               .map(it -> folder.resolve(it).resolveSibling(""))
@@ -185,8 +193,8 @@ final class MapOutput {
   }
 
   /** Gives the drafts their names. The lock keeps two results from both finding one name free. */
-  private synchronized Map<String, String> install(
-      Map<Path, Output> drafts, String prefix, Entry entry) throws IOException {
+  private synchronized Map<String, String> install(Map<Path, Output> drafts, Entry entry)
+      throws IOException {
     Map<String, String> saved = new LinkedHashMap<>();
     for (Output output : drafts.values()) {
       Path target = folder.resolve(output.path());
@@ -205,19 +213,22 @@ final class MapOutput {
       Disk.createDirectories(target.resolveSibling(""));
       Files.move(draft.getKey(), target, StandardCopyOption.ATOMIC_MOVE);
     }
-    // The files of an earlier result would look like a part of this one. Only two single files stay
-    // side by side, as two formats of the same thing.
-    boolean isFolder = saved.keySet().stream().anyMatch(it -> it.startsWith(prefix));
+    return saved;
+  }
+
+  /**
+   * Deletes what an earlier result has left in its folder, where it would look like a part of this
+   * one.
+   */
+  private void deleteEarlier(Path own, Set<String> saved, Entry entry) throws IOException {
     for (Map.Entry<String, String> old : entry.written().entrySet()) {
       Path file = folder.resolve(old.getKey());
-      if ((isFolder || old.getKey().startsWith(prefix))
-          && file.normalize().startsWith(folder.normalize())
-          && !saved.containsKey(old.getKey())
+      if (file.resolveSibling("").normalize().startsWith(own.normalize())
+          && !saved.contains(old.getKey())
           && hasDigest(file, old.getValue())) {
         Files.delete(file);
       }
     }
-    return saved;
   }
 
   private static boolean hasDigest(Path file, @Nullable String... digests) throws IOException {

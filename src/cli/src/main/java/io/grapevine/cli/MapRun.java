@@ -168,7 +168,7 @@ final class MapRun {
     if (output.hasAny(earlier)) {
       progress.noteOnce(
           "Some files have changed, or get other fields than before. Their new results replace"
-              + " earlier ones of the same name.");
+              + " earlier files and folders of the same name.");
     }
     release(input.name());
     return new Entry(input.name(), source, work, null, List.of(), earlier.written());

@@ -36,6 +36,11 @@ record MapTemplate(
       throw new IllegalArgumentException(
           "With a uniqueKey, all files would share one job. Leave it out.");
     }
+    if (options.stream().anyMatch(it -> it.matches("(?i)delivery=at.most.once"))) {
+      throw new IllegalArgumentException(
+          "This command may submit a file again, so it cannot promise AT_MOST_ONCE. Use grapevine"
+              + " submit for such jobs.");
+    }
     Optional<String> mistake = Upload.mistakeIn(shared, terminal);
     if (mistake.isPresent()) {
       throw new IllegalArgumentException(mistake.get());

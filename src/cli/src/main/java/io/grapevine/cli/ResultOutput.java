@@ -65,7 +65,7 @@ final class ResultOutput {
       if (result.has("files")) {
         terminal.note("To save the result's files: grapevine result %s --save DIR".formatted(id));
       }
-    } else if (result.at("/files/0/place").asString("").isEmpty()) {
+    } else if (!hasFilesWithin(result)) {
       boolean isJson = text(result, "mediaType").startsWith(Content.JSON);
       String name =
           result
@@ -103,6 +103,11 @@ final class ResultOutput {
       groups.getLast().add(file);
     }
     return groups;
+  }
+
+  /** Whether a result is a value with files in it, rather than one file or none. */
+  static boolean hasFilesWithin(JsonNode result) {
+    return !result.at("/files/0/place").asString("").isEmpty();
   }
 
   static String nameOf(JsonNode file) {

@@ -113,7 +113,8 @@ class MapCommandTest {
   }
 
   @Test
-  void filesThatMayNameEachOtherKeepTheirNames() throws IOException {
+  void filesThatMayNameEachOtherKeepTheirNamesAndAnotherFormatStays() throws IOException {
+    run(0, MAP);
     String pair =
         "{'place':'/%s','name':'a.m3u8','digest':'#'},{'place':'/%s','name':'a.ts','digest':'#'}"
             .replace("#", digest("page"));
@@ -122,7 +123,8 @@ class MapCommandTest {
 
     run(0, MAP);
 
-    assertThat(saved()).containsExactly("a/a.m3u8", "a/a.ts", "a/files/a.m3u8", "a/files/a.ts");
+    assertThat(saved())
+        .containsExactly("a.txt", "a/a.m3u8", "a/a.ts", "a/files/a.m3u8", "a/files/a.ts");
   }
 
   @Test
@@ -185,6 +187,7 @@ class MapCommandTest {
     "none --save out, does not exist",
     "in width=3 --save out, video=@{}",
     "in a=@{} b=@none --save out, not a regular file",
+    "in -o delivery=AT_MOST_ONCE --save out, may submit a file again",
     "in -o uniqueKey=a --save out, share one job"
   })
   void mistakeIsExplainedBeforeAnySubmission(String words, String expected) {
