@@ -49,3 +49,11 @@ def test_repeated_field_has_objects_as_json_but_names_no_local_file(tmp_path: Pa
     assert call(crop, tmp_path, boxes=['{"x": 1}', '{"x": 2}']) == [{"x": 1}, {"x": 2}]
     with pytest.raises(Mismatch, match="never the name"):
         call(crop, tmp_path, boxes="{}", masks='{"a": "/etc/passwd"}')
+
+
+def test_field_without_an_annotation_has_the_type_of_its_default(tmp_path: Path) -> None:
+    def scale(gray=True, times=2, factor=1, code="0", tags=()):  # type: ignore[no-untyped-def]
+        return [gray, times, factor, code, tags]
+
+    fields = {"gray": "False", "times": "3", "factor": "1.5", "code": "007", "tags": "ab"}
+    assert call(scale, tmp_path, **fields) == [False, 3, 1.5, "007", ("ab",)]

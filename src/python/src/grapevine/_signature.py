@@ -199,13 +199,23 @@ class Signature:
         has_known_names = self._others is not None or value.keys() <= self._decoders.keys()
         return self._first in value or (has_known_names and not self._required)
 
+    def _decoder_for(self, name: str, value: Any) -> Decoder | None:
+        """A form has only texts, so without an annotation the default tells what they stand for."""
+        parameter = self._signature.parameters.get(name)
+        is_text = isinstance(value, Field) and isinstance(value.values[0], str)
+        if is_text and parameter and parameter.annotation is Parameter.empty:
+            kind = type(parameter.default)
+            if kind in (bool, int, float, list, tuple, dict):
+                return Decoder(int | float if kind is int else kind)
+        return self._decoders.get(name, self._others)
+
     def _decode(self, named: Any, is_json: bool) -> dict[str, Any]:
         if not isinstance(named, dict):
             raise Mismatch("payload: The task takes no such value")
         errors = [f"{name}: The argument is missing" for name in self._required if name not in named]
         arguments = {}
         for name, value in named.items():
-            if decoder := self._decoders.get(name, self._others):
+            if decoder := self._decoder_for(name, value):
                 arguments[name] = decoder.decode(value, name, is_json)
             else:
                 errors.append(f"{name}: The task has no such parameter")
