@@ -202,7 +202,7 @@ public final class CommandHandler implements ReadinessReporter {
     Path output = input.resolveSibling("output" + suffixOf("output").orElse(""));
     try {
       await(start(input, output, slot, job), job);
-      requireNoFurtherOutputs(output);
+      requireNoFurtherOutputs(input, output);
       if (!Files.isRegularFile(output)) {
         throw WorkFailedException.retryable(
             "The command exited with code 0, but wrote no file to {output}.");
@@ -215,15 +215,21 @@ public final class CommandHandler implements ReadinessReporter {
     }
   }
 
-  /** A playlist would otherwise succeed without its segments. */
-  private static void requireNoFurtherOutputs(Path output) throws IOException {
-    try (DirectoryStream<Path> files =
-        Files.newDirectoryStream(output.resolveSibling(""), "output*")) {
+  /**
+   * A playlist would otherwise succeed without its segments, and {@code gzip {input}} with nothing.
+   * Beside a result that is not empty, a file that is named after the input is taken for its index.
+   */
+  private static void requireNoFurtherOutputs(Path input, Path output) throws IOException {
+    boolean hasResult = output.toFile().length() > 0;
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(output.resolveSibling(""))) {
       for (Path file : files) {
-        if (!file.equals(output)) {
+        String name = file.toFile().getName();
+        if (!file.equals(input)
+            && !file.equals(output)
+            && !(hasResult && name.startsWith("input"))) {
           throw WorkFailedException.permanent(
-              "The command wrote %s, but only %s becomes its result. Let it pack its files into an archive or delete the others, or return a list of them from a Python task."
-                  .formatted(file.getFileName(), output.getFileName()));
+              "The command has left %s beside its result, which is only its stdout or {output}. Let it write other files into $GRAPEVINE_FILES, and pack those that you need into an archive."
+                  .formatted(name));
         }
       }
     }

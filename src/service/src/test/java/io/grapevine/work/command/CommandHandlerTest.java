@@ -102,10 +102,20 @@ class CommandHandlerTest {
         .isEqualTo(job.folder() + "\n");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "echo >{output}.mpd; touch $(dirname {input})/chunk.m4s, chunk.m4s",
+    "mv {input} $(dirname {input})/input.gz, input.gz"
+  })
+  void filesBesideTheResultFailTheJobRatherThanGetLost(String script, String name) {
+    assertThatThrownBy(() -> handler("sh", "-c", script).run(job))
+        .hasMessageContaining("has left " + name);
+  }
+
   @Test
-  void filesBesideTheOutputFailTheJobRatherThanGetLost() {
-    assertThatThrownBy(() -> handler("sh", "-c", "touch $0 $0-1.ts", "{output}.m3u8").run(job))
-        .hasMessageContaining("output.m3u8-1.ts");
+  void indexBesideTheInputIsIgnored() throws Exception {
+    assertThat(textOf(handler("sh", "-c", "touch $0.fai; echo done", "{input}").run(job)))
+        .isEqualTo("done\n");
   }
 
   @Test
