@@ -168,7 +168,8 @@ final class KnownWorker {
   }
 
   /** The worker has disconnected, and may come back with another schema. */
-  void forgetAttributes() {
+  void disconnected() {
+    reliability.disconnected();
     attributes = Attributes.NONE;
   }
 

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A worker in quarantine gets one <em>trial</em> job after each interval, like a half-open
  * circuit breaker. The interval begins at a second, and doubles with each failed trial. Any success
- * ends the quarantine. A new version of its code earns a trial at once.
+ * ends the quarantine. A restart or a new version of its code earns a trial at once.
  */
 final class Reliability {
   private static final int MIN_FAILURES = 3;
@@ -50,13 +50,13 @@ final class Reliability {
   /** One crash loses all attempts of a worker, so the losses within this time count as one. */
   private static final Duration ONE_CRASH = Duration.ofSeconds(10);
 
-  /** The least time between two trials that new versions of the code have earned. */
+  /** The least time between two trials that restarts or new versions of the code have earned. */
   private static final Duration NEW_CODE_INTERVAL = Duration.ofMinutes(5);
 
   private Instant succeededAt = Instant.MIN;
   private Instant workFailedAt = Instant.MIN;
   private Instant suspectSince = Instant.MAX;
-  private String codeVersion = "";
+  private @Nullable String codeVersion;
   private Instant nextNewCodeAt = Instant.MIN;
   private boolean isCodeUntried;
   private long failuresInRow;
@@ -82,6 +82,11 @@ final class Reliability {
       isCodeUntried = true;
       allowTrial();
     }
+  }
+
+  /** It may come back repaired, even with the same version of its code. */
+  void disconnected() {
+    codeVersion = null;
   }
 
   boolean hasSucceeded() {

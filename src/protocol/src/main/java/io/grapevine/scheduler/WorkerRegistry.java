@@ -104,7 +104,7 @@ final class WorkerRegistry {
 
   void disconnected(PeerId id, Instant now) {
     absent(id, now);
-    Optional.ofNullable(workers.get(id)).ifPresent(KnownWorker::forgetAttributes);
+    Optional.ofNullable(workers.get(id)).ifPresent(KnownWorker::disconnected);
   }
 
   /**

@@ -269,6 +269,20 @@ class FailingWorkerTest {
   }
 
   @Test
+  void restartedWorkerGetsATrialEvenIfOnlyLastAttemptsAreLeft() {
+    fixture.lose(healthyWorkerWithJob(SECOND));
+    Machine broken = fixture.worker(2, 1, SECOND).failing(BROKEN);
+    submit(2, 3);
+    fixture.run(Duration.ofMinutes(2));
+
+    fixture.lose(broken);
+    fixture.worker(2, 1, SECOND);
+    fixture.run(Duration.ofSeconds(70));
+
+    assertThat(fixture.succeeded()).isEqualTo(3);
+  }
+
+  @Test
   void handingBackNeverCountsTowardsQuarantine() {
     healthyWorkerWithJob(LONG);
     fixture
