@@ -89,7 +89,8 @@ final class FileRetention implements Reclaimer, AutoCloseable {
     this.clock = clock;
     // The results that were kept before this start show how much room the disk has had.
     readAccounts();
-    var _ = usualRoom.update(2 * accounts.bytes(FileState.RESULTS), hadRoomAt);
+    long kept = accounts.bytes(FileState.RESULTS) + freshBytes();
+    var _ = usualRoom.update(Math.min(2 * kept, room().total()), hadRoomAt);
   }
 
   void start() {

@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -108,25 +109,44 @@ class SqliteJobFilesTest extends JobFilesContract {
         database.folder().quota(), "disk", (Supplier<DiskRoom>) database::room);
     Instant start = Instant.now().plus(AFTER_THE_HOUR);
     AtomicReference<Instant> now = new AtomicReference<>(start);
-    Duration week = Duration.ofDays(7);
-    var defaults = new JobStoreConfig(week, week, 1_000, 1 << 30, null, week, true);
+
     store.backend.fileRetention.close();
     Sweeps.unpinJobs(database.folder());
-    var retention =
-        new FileRetention(
-            database, store.backend.tables.files, defaults, () -> requireNonNull(now.get()));
+    var retention = withDefaultLimit(() -> requireNonNull(now.get()));
 
     for (long mebibytes : List.of(900, 0)) {
       leaveMebibytesFree(mebibytes);
       var _ = retention.apply();
     }
-    var restarted = new FileRetention(database, store.backend.tables.files, defaults, () -> start);
+    var restarted = withDefaultLimit(() -> start);
     var _ = restarted.apply();
     assertThat(stored()).containsExactly("A");
 
     now.set(start.plus(Duration.ofHours(25)));
     var _ = retention.apply();
     assertThat(stored()).isEmpty();
+  }
+
+  @Test
+  void resultThatWasFreshAtAStopSurvivesAStartOnAFullDisk() {
+    run("ada", "a", file("A"));
+    store.backend.fileRetention.close();
+    retain();
+    leaveMebibytesFree(0);
+    ReflectionTestUtils.setField(
+        database.folder().quota(), "disk", (Supplier<DiskRoom>) database::room);
+
+    var restarted = withDefaultLimit(InstantSource.offset(InstantSource.system(), AFTER_THE_HOUR));
+    var _ = restarted.apply();
+    var _ = restarted.apply();
+
+    assertThat(stored()).containsExactly("A");
+  }
+
+  private FileRetention withDefaultLimit(InstantSource clock) {
+    Duration week = Duration.ofDays(7);
+    var config = new JobStoreConfig(week, week, 1_000, 1 << 30, null, week, true);
+    return new FileRetention(database, store.backend.tables.files, config, clock);
   }
 
   private void leaveMebibytesFree(long mebibytes) {
