@@ -3,6 +3,7 @@ package io.grapevine.cli;
 import io.grapevine.cli.MapRun.FileFailedException;
 import io.grapevine.job.Failure;
 import io.grapevine.job.data.Digest;
+import io.grapevine.scheduler.StalledTrees;
 import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.nio.file.Path;
@@ -47,13 +48,15 @@ final class MapJobs {
   /** The ids of the jobs that are awaited or not yet released, the oldest first. */
   private final NavigableSet<String> open = new ConcurrentSkipListSet<>();
 
-  /** The jobs that were cancelled to make room, and are not yet released. */
+  /** Those of them that have children. */
+  private final Set<String> split = ConcurrentHashMap.newKeySet();
+
+  /** The jobs that have ended because the others needed the room, and are not yet released. */
   private final Set<String> withdrawn = ConcurrentHashMap.newKeySet();
 
   /** It is halved and grows again like TCP's congestion window (AIMD). Written under the lock. */
   private volatile double maxOpen = Double.POSITIVE_INFINITY;
 
-  private volatile boolean doJobsSplit;
   private volatile long lastReleaseAt = System.nanoTime();
 
   MapJobs(Terminal terminal, PeerClient peer, MapTemplate template, MapProgress progress) {
@@ -142,18 +145,22 @@ final class MapJobs {
         throw new CallException("The peer has deleted job " + id + ".", 404, "/job-not-found");
       }
       if (job.hasNonNull("children")) {
-        doJobsSplit = true;
+        split.add(id);
       }
       if (job.hasNonNull("finishedAt")) {
+        if (job.path("error").asString("").contains(StalledTrees.NO_ROOM.detail())
+            && open.size() > 1) {
+          withdrawn.add(id);
+        }
         return job;
       }
       if (releasedBefore != lastReleaseAt) {
         pollsWithoutRoom = 0;
-      } else if (doJobsSplit
+      } else if (!split.isEmpty()
           && job.path("waitsFor").asString("").contains(Failure.NO_ROOM)
           && ++pollsWithoutRoom >= MAX_POLLS_WITHOUT_ROOM) {
         pollsWithoutRoom = 0;
-        withdrawNewerHalf(releasedBefore);
+        withdrawNewer(releasedBefore);
       }
       if (releasedBefore == lastReleaseAt && open.lower(id) == null && job.hasNonNull("waitsFor")) {
         progress.noteOnce("The next job waits. " + job.path("waitsFor").asString(""));
@@ -166,12 +173,12 @@ final class MapJobs {
    * The parts of many split jobs can fill the peer's disk, so that none of them can finish. Then
    * the newer ones give way, and fewer are submitted for a while.
    */
-  private synchronized void withdrawNewerHalf(long releasedBefore) throws IOException {
+  private synchronized void withdrawNewer(long releasedBefore) throws IOException {
     List<String> ids = List.copyOf(open);
     if (releasedBefore == lastReleaseAt && withdrawn.isEmpty() && ids.size() > 1) {
       progress.noteOnce(
           "The peer has no room for the parts of so many jobs, so some begin again later.");
-      int kept = ids.size() / 2;
+      int kept = Math.max(1, split.size() / 2);
       maxOpen = kept;
       for (String id : ids.subList(kept, ids.size()).reversed()) {
         withdrawn.add(id);
@@ -196,6 +203,7 @@ final class MapJobs {
   private synchronized void noteRelease(String id) {
     lastReleaseAt = System.nanoTime();
     open.remove(id);
+    split.remove(id);
     if (!withdrawn.remove(id)) {
       // It grows slowly, because each halving wastes work.
       double before = maxOpen;
