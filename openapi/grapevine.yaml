@@ -1790,7 +1790,7 @@ paths:
         - name: cursor
           in: query
           description: The nextCursor of the previous page.
-          schema: {type: string}
+          schema: {type: string, pattern: "^([0-9]{4}-(0[1-9]|1[0-2]))?_(DEPLOYMENT|MACHINE|POOL):[A-Za-z0-9_.-]*$"}
       responses:
         "200":
           description: OK
