@@ -54,7 +54,6 @@ final class Reliability {
   private static final Duration NEW_CODE_INTERVAL = Duration.ofMinutes(5);
 
   private Instant succeededAt = Instant.MIN;
-  private Instant workFailedAt = Instant.MIN;
   private Instant suspectSince = Instant.MAX;
   private @Nullable String codeVersion;
   private Instant nextNewCodeAt = Instant.MIN;
@@ -93,9 +92,9 @@ final class Reliability {
     return succeededAt.isAfter(Instant.MIN);
   }
 
-  /** Whether its latest run has succeeded, at a time when the other worker already kept failing. */
+  /** Whether it has succeeded at a time when the other worker already kept failing. */
   boolean hasSucceededBeside(Reliability other) {
-    return succeededAt.isAfter(workFailedAt) && succeededAt.isAfter(other.suspectSince);
+    return succeededAt.isAfter(other.suspectSince);
   }
 
   /** Whether a trial may use up the last attempt of a job, because it has a fair chance. */
@@ -132,7 +131,6 @@ final class Reliability {
       return;
     }
     lostAt = isLoss ? now : lostAt;
-    workFailedAt = isLoss ? workFailedAt : now;
     failuresInRow++;
     weightInRow += isLoss ? SILENCE_WEIGHT : 1;
     failureRate += SMOOTHING * (1 - failureRate);

@@ -283,6 +283,24 @@ class FailingWorkerTest {
   }
 
   @Test
+  void absentWorkerStillCountsIfItsLastJobWasABadOne() {
+    Machine laptop = healthyWorkerWithJob(Duration.ofSeconds(30));
+    fixture.worker(2, 1, SECOND).failing(REJECTED);
+    submit(2, 6);
+    fixture.run(Duration.ofMinutes(1));
+    laptop.failing(REJECTED);
+    submit(7, 8);
+    fixture.run(Duration.ofSeconds(5));
+    assertThat(fixture.awardsByWorker().get(1)).isGreaterThan(1);
+
+    fixture.lose(laptop);
+    submit(9, 50);
+    fixture.run(Duration.ofMinutes(12));
+
+    assertThat(fixture.outcome(50)).isEmpty();
+  }
+
+  @Test
   void handingBackNeverCountsTowardsQuarantine() {
     healthyWorkerWithJob(LONG);
     fixture
