@@ -3,7 +3,6 @@ package io.grapevine.cli;
 import io.grapevine.cli.MapRun.FileFailedException;
 import io.grapevine.job.Failure;
 import io.grapevine.job.data.Digest;
-import io.grapevine.scheduler.StalledTrees;
 import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.nio.file.Path;
@@ -51,7 +50,7 @@ final class MapJobs {
   /** Those of them that have children. */
   private final Set<String> split = ConcurrentHashMap.newKeySet();
 
-  /** The jobs that have ended because the others needed the room, and are not yet released. */
+  /** The jobs that were cancelled to make room, and are not yet released. */
   private final Set<String> withdrawn = ConcurrentHashMap.newKeySet();
 
   /** It is halved and grows again like TCP's congestion window (AIMD). Written under the lock. */
@@ -148,10 +147,6 @@ final class MapJobs {
         split.add(id);
       }
       if (job.hasNonNull("finishedAt")) {
-        if (job.path("error").asString("").contains(StalledTrees.NO_ROOM.detail())
-            && open.size() > 1) {
-          withdrawn.add(id);
-        }
         return job;
       }
       if (releasedBefore != lastReleaseAt) {

@@ -198,7 +198,6 @@ final class MapOutput {
     Map<String, String> saved = new LinkedHashMap<>();
     for (Output output : drafts.values()) {
       Path target = folder.resolve(output.path());
-
       // A run that was killed may have saved this very file, without recording it.
       if (Files.exists(target, NOFOLLOW_LINKS)
           && !hasDigest(target, entry.written().get(output.path()), output.digest())) {

@@ -8,6 +8,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.grapevine.job.Failure;
 import io.grapevine.job.data.Digest;
+import io.grapevine.scheduler.StalledTrees;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -304,6 +305,15 @@ class MapCommandTest {
   }
 
   @Test
+  void filesWhosePartsNeverFitFailOnce() throws IOException {
+    write("in/b", "b");
+    roomForTrees = 0;
+
+    assertThat(run(1, MAP)).contains("2 failed");
+    assertThat(payloads).hasSize(2);
+  }
+
+  @Test
   void splitJobsThatBlockEachOtherGiveWayToTheOldest() throws IOException {
     for (String name : List.of("b", "c", "d")) {
       write("in/" + name, name);
@@ -386,6 +396,11 @@ class MapCommandTest {
   }
 
   private String job(String id) {
+    if (roomForTrees == 0) {
+      return keys.size() < 2
+          ? "{}"
+          : json("{'finishedAt':'now','error':'%s'}".formatted(StalledTrees.NO_ROOM.detail()));
+    }
     if (roomForTrees < Integer.MAX_VALUE && !cancelled.contains(id)) {
       if (keys.size() < 4) {
         return "{}";
