@@ -95,7 +95,6 @@ final class FileRetention implements Reclaimer, AutoCloseable {
 
   void start() {
     if (isInFolder()) {
-
       database.folder().quota().reclaimBy(this);
     }
     task.start();
@@ -110,7 +109,6 @@ final class FileRetention implements Reclaimer, AutoCloseable {
     CompletableFuture<Boolean> pass = requireNonNull(nextPass.getAndSet(new CompletableFuture<>()));
     try {
       isBehind = false;
-
       review();
       deleteUnused();
       resultsLimit = resultsLimit();
