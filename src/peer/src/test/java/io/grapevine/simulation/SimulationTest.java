@@ -78,7 +78,9 @@ class SimulationTest {
     Set<AttemptEnd> endsOfHeld = EnumSet.noneOf(AttemptEnd.class);
     Set<ClaimFault> claimFaults = EnumSet.noneOf(ClaimFault.class);
     long recovered = 0;
-    for (long seed = 0; seed < 300; seed++) {
+    Set<Class<?>> expected = eventsAndEffectsWithoutDefects();
+    // The rarest effects occur in one world of a hundred, and each change of the scheduler moves them.
+    for (long seed = 0; seed < 300 || (seed < 3_000 && !seen.containsAll(expected)); seed++) {
       Safety world = Simulation.run(seed);
       outcomes.addAll(world.outcomes().keySet());
       ends.addAll(world.ends().keySet());
@@ -98,7 +100,7 @@ class SimulationTest {
     assertThat(claimFaults).containsExactlyInAnyOrder(ClaimFault.values());
     assertThat(endsOfHeld)
         .contains(AttemptEnd.SUCCEEDED, AttemptEnd.NOT_BEGUN, AttemptEnd.CONNECTION_LOST);
-    assertThat(seen).containsAll(eventsAndEffectsWithoutDefects());
+    assertThat(seen).containsAll(expected);
     assertThat(recovered).as("results that outlived their worker").isPositive();
   }
 
