@@ -153,7 +153,7 @@ class BrokenWorkerSimulationTest {
         cluster -> {
           cluster.kill(
               cluster.healthy(Behaviour.HONEST, cluster.upTo(4)),
-              cluster.world.between(60_000, 600_000));
+              cluster.world.between(60_000, 570_000));
           cluster.broken(NO_ENCODER, cluster.upTo(4));
           cluster.run(2 + cluster.upTo(30), 3);
           assertThat(cluster.failed()).isZero();
@@ -176,6 +176,38 @@ class BrokenWorkerSimulationTest {
 
           assertThat(cluster.failed()).isEqualTo(3);
         });
+  }
+
+  /** {@link WaitCheck} has the bound. */
+  @Test
+  void failingWorkerGetsTheBacklogElevenMinutesAfterTheOtherOneLastWorked() {
+    Randomised.runs(WORLDS).check(BrokenWorkerSimulationTest::runWorldWhoseHealthyWorkerQuits);
+  }
+
+  private static void runWorldWhoseHealthyWorkerQuits(RandomGenerator random) {
+    Cluster cluster = new Cluster(random, anyQueue(random));
+    World world = cluster.world;
+    SimulatedPeer quitter =
+        cluster.healthy(world.chance(0.3) ? Behaviour.SLOW : Behaviour.HONEST, cluster.upTo(2));
+    for (int count = world.chance(0.2) ? 2 : 1; count > 0; count--) {
+      SimulatedPeer failing = cluster.add(Behaviour.HONEST, ECHO, cluster.upTo(2));
+      cluster.run(random.nextInt(4), 3);
+      failing.defect = world.chance(0.5) ? NO_ENCODER : NO_DECODER;
+      if (world.chance(0.3)) {
+        world.after(world.upTo(600_000), () -> cluster.kill(failing, world.upTo(5_000)));
+      }
+      if (world.chance(0.3)) {
+        world.after(world.upTo(600_000), () -> failing.defect = null);
+      }
+    }
+    quitter.maxDeferralMillis = world.chance(0.5) ? 5 : 20_000;
+    Detection[] steps = Detection.values();
+    world.after(
+        world.upTo(10_000),
+        world.chance(0.25)
+            ? () -> cluster.kill(quitter, Duration.ofDays(1))
+            : () -> quitter.disableWorker(Duration.ofDays(1), steps[random.nextInt(steps.length)]));
+    cluster.run(cluster.upTo(20), cluster.upTo(3));
   }
 
   @Test

@@ -40,6 +40,9 @@ final class SimulatedPeer {
   private Worker worker;
   private boolean alive = true;
   private int life = 1;
+  /** How long a run takes to notice that it has to defer its job. */
+  int maxDeferralMillis = 5;
+
   private Instant unableUntil = Instant.MIN;
   private Instant fullUntil = Instant.MIN;
   private Detection detection = Detection.AT_OFFER;
@@ -152,9 +155,13 @@ final class SimulatedPeer {
 
   /** Whether its worker would succeed at a job with good input. */
   boolean isHealthy() {
+    return worksForReal() && defect == null;
+  }
+
+  /** Whether its worker would run a job, and neither defer nor ignore it. */
+  boolean worksForReal() {
     return alive
-        && defect == null
-        && !isUnable(Detection.AT_RUN)
+&& !isUnable(Detection.AT_RUN)
         && (behaviour == Behaviour.HONEST || behaviour == Behaviour.SLOW);
   }
 

@@ -259,7 +259,7 @@ final class SimulatedWorker {
     Assignment assignment = start.assignment();
     if (peer.isUnable(SimulatedPeer.Detection.AT_RUN)) {
       Failure unable = Failure.transientFailure(FailureCode.DEFERRED, "its disk is full");
-      later(world.upTo(5), new WorkerEvent.RunFailed(assignment, unable));
+      later(world.upTo(peer.maxDeferralMillis), new WorkerEvent.RunFailed(assignment, unable));
       return;
     }
     if (peer.defect != null) {

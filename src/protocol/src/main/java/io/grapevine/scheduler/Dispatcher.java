@@ -556,7 +556,7 @@ final class Dispatcher {
         isFree
             ? bids(job, registry, worker, now)
             : List.of(worker.scored(true, registry.usualSeconds(), now));
-    if (registry.isInQuarantine(worker, job::suits, now)) {
+    if (registry.quarantine().isInQuarantine(worker, job, now)) {
       worker.reliability().beginTrial(now);
     }
     List<Grant> grants = new ArrayList<>();
@@ -684,10 +684,7 @@ final class Dispatcher {
     Set<Quarantine> found = new LinkedHashSet<>();
     registries.forEach(
         (kind, registry) ->
-            registry.workers().stream()
-                .filter(it -> it.reliability().keepsFailing())
-                .filter(it -> registry.isInQuarantine(it, _ -> true, it.availableAt()))
-                .forEach(it -> found.add(it.reliability().describe(it.id(), kind.type()))));
+            registry.quarantine().quarantined().forEach(it -> found.add(it.reliability().describe(it.id(), kind.type()))));
     return found;
   }
 

@@ -54,14 +54,8 @@ final class KnownWorker {
   /** A worker that did not answer for this long may be gone. */
   private static final Duration PRESENT = Duration.ofSeconds(5);
 
-  /** A worker that has left or paused is expected back for this long, as after a restart. */
-  private static final Duration ABSENCE_GRACE = Duration.ofMinutes(1);
-
-  /** For this long, an absent worker that has succeeded still shows that the work can be done. */
-  private static final Duration PROOF_LIFETIME = Duration.ofDays(1);
-
-  /** For this long, it counts beside any worker that has never succeeded. */
-  private static final Duration REBOOT_TIME = Duration.ofMinutes(10);
+  /** No worker needs this long to decide that it returns a job. */
+  private static final Duration MAX_RETURN_TIME = Duration.ofMinutes(1);
 
   /**
    * A slot expires this much earlier here than at the worker, to leave time for the award to
@@ -118,6 +112,10 @@ final class KnownWorker {
   private @Nullable Instant bidAwaitedSince;
   private Instant workedAt = Instant.MIN;
   private boolean hasRun;
+  private Instant productiveAt = Instant.MIN;
+
+  /** Whether it has returned a job unfinished since its latest success, as at a rate limit. */
+  private boolean returnsJobs;
 
   /**
    * When it last bid, was busy, or worked on a job. This outlasts a refusal and a disconnection.
@@ -152,6 +150,7 @@ final class KnownWorker {
   void busy(long offer, Instant now) {
     answer = new OfferAnswer(offer, now, 0);
     saidBusy = true;
+    occupied(now);
     heardAt = now;
     availableAt = now;
     obtainable = 0;
@@ -169,7 +168,7 @@ final class KnownWorker {
 
   /** The worker has disconnected, and may come back with another schema. */
   void disconnected() {
-    reliability.disconnected();
+    
     attributes = Attributes.NONE;
   }
 
@@ -196,7 +195,7 @@ final class KnownWorker {
     attributes = bid.attributes();
     bidAttributes = attributes;
     bidAt = now;
-    reliability.runs(attributes.find(Attributes.CODE_VERSION).orElse(""), now);
+    
     maxPayloadSize = bid.maxPayloadSize();
     said = bid.runTime();
     int inUse = Objects.requireNonNullElse(bid.inUse(), running.size() - unsent.size());
@@ -249,26 +248,23 @@ final class KnownWorker {
         || now.isBefore(max(heardAt, Instant.EPOCH).plus(PRESENT));
   }
 
-  /** Whether less than a minute lies between its last sign of availability and this time. */
-  boolean wasAvailable(Instant at) {
-    return at.isBefore(availableAt.plus(ABSENCE_GRACE));
+  /**
+   * When it last ran one of our jobs, or said that it was busy. A bid is no work, and neither is a
+   * job that it takes only to return it.
+   */
+  Instant productiveAt() {
+    return productiveAt;
   }
 
-  /**
-   * Whether the failures of another worker are compared with those of this one. One that has not
-   * succeeded yet proves little, and so counts only beside another such worker, and while it is
-   * around. An absent one counts for long only if it has done well during these very failures.
-   * Otherwise they may be due to bad input, which would stall the only worker that is left.
-   */
-  boolean isBaselineFor(KnownWorker other, Instant at) {
-    if (!reliability.hasSucceeded()) {
-      return hasRun && wasAvailable(at) && !other.reliability.hasSucceeded();
+  /** Notes that the worker has begun an attempt, is still running one, or has no free slot. */
+  void occupied(Instant now) {
+    if (!returnsJobs || oldestSeconds(now) > MAX_RETURN_TIME.toSeconds()) {
+      productiveAt = now;
     }
-    if (reliability.hasSucceededBeside(other.reliability)) {
-      return at.isBefore(availableAt.plus(PROOF_LIFETIME));
-    }
-    return at.isBefore(
-        availableAt.plus(other.reliability.hasSucceeded() ? ABSENCE_GRACE : REBOOT_TIME));
+  }
+
+  private double oldestSeconds(Instant now) {
+    return running.isEmpty() ? 0 : running.values().iterator().next().seconds(now);
   }
 
   Instant availableAt() {
@@ -302,10 +298,10 @@ final class KnownWorker {
 
   /** The seconds until the results of so many held jobs, which wait at least for the oldest run. */
   double secondsIfHeld(JobSpec job, int count, Instant now) {
-    double oldest = running.isEmpty() ? 0 : running.values().iterator().next().seconds(now);
+    
     return Math.max(
         credit.secondsBehind(running.size() + count - 1, job.payload().size()),
-        2 * credit.runSeconds() - oldest);
+        2 * credit.runSeconds() - oldestSeconds(now));
   }
 
   /** Learns from a result how long runs and transfers take here. */
@@ -380,7 +376,8 @@ final class KnownWorker {
   /** Records that a heartbeat or result has arrived from any attempt at this worker. */
   void works(Instant now) {
     workedAt = now;
-    availableAt = now;
+ availableAt = now;
+ occupied(now);
   }
 
   boolean hasWorkedSince(Instant instant) {
@@ -417,7 +414,9 @@ final class KnownWorker {
    * A job succeeded. The stopwatch is absent for a result that came after its attempt had ended.
    */
   void succeeded(@Nullable Stopwatch stopwatch, Instant now) {
-    reliability.succeeded(now);
+    reliability.succeeded();
+ returnsJobs = false;
+ productiveAt = now;
     if (stopwatch != null) {
       latest.addLast(stopwatch);
       while (latest.size()
@@ -426,6 +425,15 @@ final class KnownWorker {
       }
     }
   }
+
+  /** The worker has deferred a job, or has handed it back. */
+  void returned() {
+    returnsJobs = true;
+ }
+
+ boolean returnsJobs() {
+ return returnsJobs;
+ }
 
   /** An attempt has ended by a fault of its handler or of this worker. */
   void failed(JobId job, AttemptEnd end, String error, Instant now) {

@@ -13,9 +13,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How well one worker does one work type, and so whether it belongs in <em>quarantine</em>. A
- * broken machine fails at once, so it is always the free one, and would otherwise get most of the
- * jobs.
+ * How well one worker does one work type. The {@link QuarantinePolicy} decides what follows.
  *
  * <p>Error codes cannot tell a broken worker from bad input, because a worker without a decoder
  * takes every file for damaged. So this is outlier detection: failures in a row count against a
@@ -26,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A worker in quarantine gets one <em>trial</em> job after each interval, like a half-open
  * circuit breaker. The interval begins at a second, and doubles with each failed trial. Any success
- * ends the quarantine. A restart or a new version of its code earns a trial at once.
+ * ends the quarantine. A restart does not, because a worker that crashes on every job restarts all the time.
  */
 final class Reliability {
   private static final int MIN_FAILURES = 3;
@@ -50,15 +48,8 @@ final class Reliability {
   /** One crash loses all attempts of a worker, so the losses within this time count as one. */
   private static final Duration ONE_CRASH = Duration.ofSeconds(10);
 
-  /** The least time between two trials that restarts or new versions of the code have earned. */
-  private static final Duration NEW_CODE_INTERVAL = Duration.ofMinutes(5);
-
-  private Instant succeededAt = Instant.MIN;
-  private Instant suspectSince = Instant.MAX;
-  private @Nullable String codeVersion;
-  private Instant nextNewCodeAt = Instant.MIN;
-  private boolean isCodeUntried;
-  private long failuresInRow;
+  private boolean hasSucceeded;
+private long failuresInRow;
 
   /** The same failures, each with its weight. */
   private long weightInRow;
@@ -71,41 +62,13 @@ final class Reliability {
   private @Nullable JobId lastJob;
   private String lastError = "";
 
-  /** Notes the version of the code in the worker's latest bid. */
-  void runs(String version, Instant now) {
-    if (!isSuspect()) {
-      codeVersion = version;
-    } else if (!version.equals(codeVersion) && !now.isBefore(nextNewCodeAt)) {
-      codeVersion = version;
-      nextNewCodeAt = now.plus(NEW_CODE_INTERVAL);
-      isCodeUntried = true;
-      allowTrial();
-    }
-  }
-
-  /** It may come back repaired, even with the same version of its code. */
-  void disconnected() {
-    codeVersion = null;
-  }
-
   boolean hasSucceeded() {
-    return succeededAt.isAfter(Instant.MIN);
+    return hasSucceeded;
   }
 
-  /** Whether it has succeeded at a time when the other worker already kept failing. */
-  boolean hasSucceededBeside(Reliability other) {
-    return succeededAt.isAfter(other.suspectSince);
-  }
-
-  /** Whether a trial may use up the last attempt of a job, because it has a fair chance. */
-  boolean deservesLastAttempt() {
-    return !keepsFailing() || (isCodeUntried && !isOnTrial);
-  }
-
-  void succeeded(Instant now) {
-    succeededAt = now;
-    isCodeUntried = false;
-    failuresInRow = 0;
+  void succeeded() {
+    hasSucceeded = true;
+failuresInRow = 0;
     weightInRow = 0;
     lostAt = Instant.MIN;
     failureRate -= SMOOTHING * failureRate;
@@ -118,14 +81,12 @@ final class Reliability {
     if (isOnTrial) {
       interval = interval.next();
     }
-    if (!isSuspect()) {
-      suspectSince = now;
-    }
+    
     if (isOnTrial || !isSuspect()) {
       nextTrialAt = now.plus(interval.delay());
     }
     isOnTrial = false;
-    isCodeUntried = false;
+    
     boolean isLoss = end != AttemptEnd.WORK_FAILED;
     if (isLoss && now.isBefore(lostAt.plus(ONE_CRASH))) {
       return;

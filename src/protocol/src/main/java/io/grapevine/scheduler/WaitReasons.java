@@ -36,7 +36,7 @@ record WaitReasons(Dispatcher dispatcher, JobQueue queue) {
     }
     WaitReason reason = inQueue(id, job, now);
     List<AwaitedWorker> others =
-        job.awaitedForLastAttempt(now).stream()
+        job.awaitedForFinalAttempt(now).stream()
             .map(it -> new AwaitedWorker(it.id(), null))
             .toList();
     if (!others.isEmpty() && (reason.cause() == Cause.RETRY || reason.cause() == Cause.BUSY)) {
@@ -112,7 +112,7 @@ record WaitReasons(Dispatcher dispatcher, JobQueue queue) {
     List<KnownWorker> allowed = able.stream().filter(one -> waiting.mayStartAt(one, now)).toList();
     List<KnownWorker> trusted =
         allowed.stream()
-            .filter(one -> !registry(job).isInQuarantine(one, waiting::suits, now))
+            .filter(one -> !registry(job).quarantine().isInQuarantine(one, waiting, now))
             .toList();
     List<KnownWorker> free = trusted.stream().filter(one -> !isBusy(one, now)).toList();
     List<KnownWorker> busy =
@@ -134,7 +134,7 @@ record WaitReasons(Dispatcher dispatcher, JobQueue queue) {
           registry(job).present(job, now).anyMatch(one -> one.isAllowed(job))
               ? Cause.TOO_LARGE
               : Cause.NO_WORKER;
-    } else if (trusted.isEmpty()) {
+    } else if (trusted.size() < allowed.size() && free.isEmpty() && busy.stream().noneMatch(one -> isAtWork(one, now))) {
       cause = Cause.QUARANTINE;
     } else if (busy.isEmpty()) {
       cause = Cause.TURN;
@@ -154,6 +154,11 @@ record WaitReasons(Dispatcher dispatcher, JobQueue queue) {
 
   private static boolean isBusy(KnownWorker worker, Instant now) {
     return worker.free(now) == 0 && !worker.hasRoom();
+  }
+
+  /** A worker that only declines or defers jobs has no free slot either. */
+  private static boolean isAtWork(KnownWorker worker, Instant now) {
+    return now.isBefore(worker.productiveAt().plus(Duration.ofMinutes(1)));
   }
 
   private static boolean isBetter(

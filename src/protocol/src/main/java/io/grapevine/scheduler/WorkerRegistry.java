@@ -29,6 +29,7 @@ final class WorkerRegistry {
   /** The run times as they would have been at a worker of usual speed. */
   private final RunTimes runTimes = new RunTimes();
 
+  private final QuarantinePolicy quarantine = new QuarantinePolicy(this);
   private final Throttle throttle = new Throttle();
   private final Offers offers = new Offers();
 
@@ -64,20 +65,11 @@ final class WorkerRegistry {
     return workers().stream().filter(it -> it.isPresent(now) && job.options().accepts(it.id()));
   }
 
-  /**
-   * Whether a worker keeps failing beside a suitable one that does well; see {@link Reliability}.
-   */
-  boolean isInQuarantine(KnownWorker worker, Predicate<KnownWorker> isSuitable, Instant now) {
-    return worker.reliability().isSuspect()
-        && workers().stream()
-            .anyMatch(
-                it ->
-                    it.isBaselineFor(worker, now)
-                        && worker.reliability().isOutlierBeside(it.reliability().failureRate())
-                        && isSuitable.test(it));
-  }
+  QuarantinePolicy quarantine() {
+ return quarantine;
+}
 
-  Throttle throttle() {
+Throttle throttle() {
     return throttle;
   }
 
@@ -189,6 +181,8 @@ final class WorkerRegistry {
       if (stopwatch != null) {
         learn(worker, stopwatch, now);
       }
+    } else if (attempt.end == AttemptEnd.NOT_BEGUN || attempt.end == AttemptEnd.HANDED_BACK) {
+      worker.returned();
     }
     if (stopwatch != null) {
       stopwatch.close();

@@ -29,6 +29,7 @@ class FailingWorkerTest {
       Failure.transientFailure(FailureCode.WORK_FAILED, "no encoder");
   private static final Failure REJECTED =
       Failure.permanent(FailureCode.INPUT_REJECTED, "not a video");
+  private static final Failure DEFERRED = Failure.transientFailure(FailureCode.DEFERRED, "not now");
   private static final Duration LONG = Duration.ofMinutes(3);
 
   private final SchedulerFixture fixture = new SchedulerFixture();
@@ -154,25 +155,56 @@ class FailingWorkerTest {
     assertThat(fixture.scheduler.quarantines()).isEmpty();
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void absentWorkerCountsBesideAProvenOneOnlyIfItHasSucceededDuringItsFailures(
-      boolean hasSucceededMeanwhile) {
+  @Test
+  void quarantineEndsTenMinutesAfterTheOtherWorkerHasSucceededDuringTheFailures() {
     Machine laptop = healthyWorkerWithJob(Duration.ofSeconds(30));
-    Machine server = fixture.worker(2, 1, SECOND);
+    fixture.run(Duration.ofSeconds(30));
     submit(2, 2);
-    fixture.run(Duration.ofSeconds(hasSucceededMeanwhile ? 10 : 40));
-    assertThat(fixture.awards).containsExactly("1 at 1", "2 at 2");
-
-    server.failing(BROKEN);
-    submit(3, 20);
+    fixture.run(SECOND);
+    Machine desktop = fixture.worker(2, 1, SECOND);
+    submit(3, 3);
+    fixture.run(Duration.ofSeconds(10));
+    assertThat(fixture.awards).containsExactly("1 at 1", "2 at 1", "3 at 2");
+desktop.failing(REJECTED);
+    laptop.declining();
+ submit(4, 50);
     fixture.run(Duration.ofSeconds(25));
     fixture.lose(laptop);
-    fixture.run(Duration.ofMinutes(12));
 
-    // Job 3 has lost its last attempt with the laptop.
-    assertThat(IntStream.rangeClosed(4, 20).filter(it -> fixture.outcome(it).isPresent()))
-        .hasSize(hasSucceededMeanwhile ? 0 : 17);
+    fixture.run(Duration.ofMinutes(9));
+    assertThat(reason(50).cause()).isEqualTo(Cause.QUARANTINE);
+    fixture.run(Duration.ofMinutes(2));
+    assertThat(fixture.outcome(50)).isPresent();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void quarantineEndsBesideAWorkerThatOnlyBids(boolean declines) {
+    Machine unwilling = healthyWorkerWithJob(SECOND);
+    if (declines) {
+      unwilling.declining();
+    } else {
+      unwilling.failing(DEFERRED);
+    }
+    fixture.worker(2, 1, SECOND).failing(REJECTED);
+    submit(2, 50);
+    fixture.run(Duration.ofMinutes(11));
+
+    assertThat(fixture.outcome(50)).isPresent();
+  }
+
+  @Test
+  void quarantineLastsWhileAWorkerThatHasDeferredOnceRunsALongJob() {
+    Machine healthy = fixture.worker(1, 1, Duration.ofHours(1)).failing(DEFERRED);
+    submit(1, 1);
+    fixture.run(Duration.ofMillis(500));
+    healthy.failing(null);
+    fixture.run(Duration.ofSeconds(5));
+    fixture.worker(2, 1, SECOND).failing(REJECTED);
+    submit(2, 50);
+    fixture.run(Duration.ofMinutes(30));
+
+    assertThat(fixture.outcome(50)).isEmpty();
   }
 
   @Test
@@ -203,23 +235,6 @@ class FailingWorkerTest {
   }
 
   @Test
-  void replacedWorkerStopsCountingOnceItsSuccessorHasSucceeded() {
-    Machine replaced = healthyWorkerWithJob(SECOND);
-    fixture.run(Duration.ofSeconds(10));
-    fixture.lose(replaced);
-    fixture.run(Duration.ofMinutes(5));
-    Machine successor = fixture.worker(2, 1, SECOND);
-    submit(2, 2);
-    fixture.run(Duration.ofMinutes(1));
-    assertThat(fixture.succeeded()).isEqualTo(2);
-
-    successor.failing(REJECTED);
-    submit(3, 50);
-    fixture.run(Duration.ofSeconds(20));
-    assertThat(fixture.outcome(50)).isPresent();
-  }
-
-  @Test
   void workerThatHasSucceededIsNotComparedWithOneThatHasNot() {
     Machine proven = healthyWorkerWithJob(SECOND);
     fixture.worker(2, 1, LONG);
@@ -242,7 +257,7 @@ class FailingWorkerTest {
     if (declines) {
       unwilling.declining();
     } else {
-      unwilling.failing(Failure.transientFailure(FailureCode.DEFERRED, "not now"));
+      unwilling.failing(DEFERRED);
     }
     Machine flaky = fixture.worker(2, 1, SECOND).failing(BROKEN);
     submit(1, 1);
@@ -254,31 +269,32 @@ class FailingWorkerTest {
     assertThat(fixture.succeeded()).isOne();
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {3, 50})
-  void newCodeGetsATrialAtOnceEvenIfOnlyLastAttemptsAreLeft(int jobs) {
-    fixture.lose(healthyWorkerWithJob(SECOND));
-    Machine broken = fixture.worker(2, 1, SECOND).failing(BROKEN);
-    submit(2, jobs);
-    fixture.run(Duration.ofMinutes(5));
-    assertThat(fixture.scheduler.quarantines()).hasSize(1);
+  @Test
+  void reconnectEarnsNoTrial() {
+    healthyWorkerWithJob(Duration.ofHours(1));
+    Machine broken = fixture.worker(2, 1, SECOND).failing(REJECTED);
+    submit(2, 50);
+    fixture.run(Duration.ofMinutes(10));
+    long before = fixture.awardsByWorker().get(2);
 
-    broken.failing(null).runCode("mended");
-    fixture.run(Duration.ofSeconds(70));
-    assertThat(fixture.succeeded()).isEqualTo(jobs);
+    fixture.lose(broken);
+    fixture.worker(2, 1, SECOND).failing(REJECTED);
+    fixture.run(Duration.ofMinutes(1));
+
+    assertThat(fixture.awardsByWorker()).containsEntry(2, before);
   }
 
   @Test
-  void restartedWorkerGetsATrialEvenIfOnlyLastAttemptsAreLeft() {
+  void repairedWorkerGetsFinalAttemptsTenMinutesAfterTheOtherOneHasLeft() {
     fixture.lose(healthyWorkerWithJob(SECOND));
     Machine broken = fixture.worker(2, 1, SECOND).failing(BROKEN);
     submit(2, 3);
     fixture.run(Duration.ofMinutes(2));
+    broken.failing(null);
 
-    fixture.lose(broken);
-    fixture.worker(2, 1, SECOND);
-    fixture.run(Duration.ofSeconds(70));
-
+    fixture.run(Duration.ofMinutes(7));
+    assertThat(fixture.succeeded()).isOne();
+    fixture.run(Duration.ofMinutes(2));
     assertThat(fixture.succeeded()).isEqualTo(3);
   }
 
@@ -295,7 +311,7 @@ class FailingWorkerTest {
 
     fixture.lose(laptop);
     submit(9, 50);
-    fixture.run(Duration.ofMinutes(12));
+ fixture.run(Duration.ofMinutes(9));
 
     assertThat(fixture.outcome(50)).isEmpty();
   }

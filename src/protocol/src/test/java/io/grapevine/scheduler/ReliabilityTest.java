@@ -61,31 +61,12 @@ class ReliabilityTest {
     double rate = reliability.failureRate();
 
     reliability.beginTrial(now);
-    reliability.succeeded(now);
+    reliability.succeeded();
 
     assertThat(reliability.isOutlierBeside(0)).isFalse();
     assertThat(reliability.failureRate()).isLessThan(rate);
     fail(3);
     assertThat(reliability.nextTrialAt()).isEqualTo(now.plusSeconds(1));
-  }
-
-  @Test
-  void newCodeEarnsOneTrialAtMostEveryFiveMinutes() {
-    reliability.runs("1", now);
-    fail(3);
-    reliability.runs("1", now);
-    assertThat(reliability.nextTrialAt()).isAfter(now);
-
-    reliability.runs("2", now);
-    assertThat(reliability.nextTrialAt()).isBefore(now);
-    reliability.beginTrial(now);
-    assertThat(reliability.deservesLastAttempt()).as("while the trial runs").isFalse();
-    fail(1);
-
-    reliability.runs("3", now.plusSeconds(299));
-    assertThat(reliability.deservesLastAttempt()).isFalse();
-    reliability.runs("3", now.plusSeconds(300));
-    assertThat(reliability.deservesLastAttempt()).isTrue();
   }
 
   private void fail(int times) {

@@ -147,10 +147,6 @@ final class SchedulerFixture {
       return this;
     }
 
-    void runCode(String version) {
-      attributes = Attributes.of(Map.of(Attributes.CODE_VERSION, version));
-    }
-
     /** The worker bids, and declines every award. */
     void declining() {
       isDeclining = true;

@@ -25,8 +25,8 @@ record QuarantineCheck(CoordinationService service, PeerNames names) implements 
                     "work type " + it.type(),
                     "%s is in quarantine, because it keeps failing jobs that another machine has done well. It gets only a rare trial job."
                         .formatted(names.label(it.worker())),
-                    "See its last error with grapevine workers, and repair and restart it. One"
-                        + " success ends the quarantine."))
+                    "See its last error with grapevine workers, and repair it. One successful trial"
+ + " ends the quarantine."))
         .toList();
   }
 }
