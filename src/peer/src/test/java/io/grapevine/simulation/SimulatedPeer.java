@@ -5,6 +5,7 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.limits.Comparables;
 import io.grapevine.scheduler.SchedulerConfig;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.testing.JobSamples;
@@ -40,9 +41,11 @@ final class SimulatedPeer {
   private Worker worker;
   private boolean alive = true;
   private int life = 1;
+
   /** How long a run takes to notice that it has to defer its job. */
   int maxDeferralMillis = 5;
 
+  private Instant inHandlerUntil = Instant.MIN;
   private Instant unableUntil = Instant.MIN;
   private Instant fullUntil = Instant.MIN;
   private Detection detection = Detection.AT_OFFER;
@@ -158,10 +161,19 @@ final class SimulatedPeer {
     return worksForReal() && defect == null;
   }
 
+  /** Notes that a handler has begun real work, which takes this long. */
+  void handlerRunsFor(Duration time) {
+    inHandlerUntil = Comparables.max(inHandlerUntil, world.now().plus(time));
+  }
+
+  boolean isInHandler() {
+    return alive && world.now().isBefore(inHandlerUntil);
+  }
+
   /** Whether its worker would run a job, and neither defer nor ignore it. */
   boolean worksForReal() {
     return alive
-&& !isUnable(Detection.AT_RUN)
+        && !isUnable(Detection.AT_RUN)
         && (behaviour == Behaviour.HONEST || behaviour == Behaviour.SLOW);
   }
 

@@ -275,6 +275,7 @@ final class SimulatedWorker {
     later(inTime ? needed.dividedBy(2) : start.limit().dividedBy(2), progress(assignment));
     WorkerEvent ending = inTime ? ending(start, needed) : late(assignment);
     later(inTime ? needed : start.limit(), ending);
+    peer.handlerRunsFor(needed);
   }
 
   private WorkerEvent ending(WorkerEffect.StartRun start, Duration needed) {

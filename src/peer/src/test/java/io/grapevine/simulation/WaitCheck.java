@@ -1,19 +1,19 @@
 package io.grapevine.simulation;
 
-import io.grapevine.job.JobId;
-import java.util.stream.Stream;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Job;
+import io.grapevine.job.JobId;
 import io.grapevine.job.WaitReason;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * Checks that no due job waits long beside an idle, healthy worker that suits it, unless its
  * requester gives a true reason. The truth comes from the workers and the histories, and not from
- * the scheduler. Whatever the reason, no job waits beside an idle worker for more than eleven minutes
- * after another worker last ran a job. The world must have one requester and one work type.
+ * the scheduler. Whatever the reason, no job waits beside an idle worker for more than eleven
+ * minutes after another worker last ran a job. The world must have one requester and one work type.
  */
 final class WaitCheck {
   /** A last attempt may wait a minute for another worker, and then half a minute in the store. */
@@ -41,7 +41,7 @@ final class WaitCheck {
     for (SimulatedPeer worker : network.peers()) {
       int begun = safety.runsAt(worker);
       boolean hasBegunNone = Objects.equals(runs.put(worker, begun), begun);
-      if (worker.worksForReal() && (!hasBegunNone || isRunning(worker))) {
+      if ((worker.worksForReal() && !hasBegunNone) || worker.isInHandler()) {
         withheld.keySet().removeIf(other -> other != worker);
       }
       if (hasBegunNone && worker.isHealthy() && !isRunning(worker)) {
@@ -81,11 +81,11 @@ final class WaitCheck {
   private void check(ObservedJob waiting, SimulatedPeer idle) {
     var reason = waiting.requester.requester().waitReason(waiting.job.spec());
     // The scheduler has no reason for a job that waits out a backoff in the store.
-boolean isExplained =
+    boolean isExplained =
         reason
             .map(it -> isTrue(it, waiting.job, idle))
             .orElseGet(() -> looksBroken(idle) || awaitsBusyWorker(waiting.job, idle));
-if (!isExplained) {
+    if (!isExplained) {
       int seconds =
           unexplained.computeIfAbsent(idle, _ -> new HashMap<>()).merge(waiting, 1, Integer::sum);
       Safety.require(
@@ -100,13 +100,13 @@ if (!isExplained) {
   private boolean isTrue(WaitReason reason, Job job, SimulatedPeer idle) {
     boolean namesBusyWorker =
         reason.workers().stream().anyMatch(it -> isRunning(network.peer(it.id())));
-return switch (reason.cause()) {
+    return switch (reason.cause()) {
       case BETTER_WORKER -> namesBusyWorker;
       case OTHER_WORKER ->
           namesBusyWorker && job.attempts().stream().anyMatch(it -> it.worker().equals(idle.id()));
       case BUSY -> namesBusyWorker && looksBroken(idle);
       // A deferral by another worker is shown ahead of a quarantine.
- case QUARANTINE, THROTTLED -> looksBroken(idle);
+      case QUARANTINE, THROTTLED -> looksBroken(idle);
       default -> false;
     };
   }
@@ -116,7 +116,9 @@ return switch (reason.cause()) {
         job.attempts().stream()
             .filter(it -> it.end() == AttemptEnd.WORK_FAILED && it.worker().equals(failed.id()))
             .count();
-    return failures > 0 && failures == job.spec().maxAttempts() - 1 && network.peers().stream().anyMatch(WaitCheck::isRunning);
+    return failures > 0
+        && failures == job.spec().maxAttempts() - 1
+        && network.peers().stream().anyMatch(WaitCheck::isRunning);
   }
 
   /** Whether a worker has failed since its latest success, while another one has succeeded. */

@@ -18,7 +18,6 @@ import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.scheduler.SchedulerFixture.Machine;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -165,9 +164,9 @@ class FailingWorkerTest {
     submit(3, 3);
     fixture.run(Duration.ofSeconds(10));
     assertThat(fixture.awards).containsExactly("1 at 1", "2 at 1", "3 at 2");
-desktop.failing(REJECTED);
+    desktop.failing(REJECTED);
     laptop.declining();
- submit(4, 50);
+    submit(4, 50);
     fixture.run(Duration.ofSeconds(25));
     fixture.lose(laptop);
 
@@ -275,7 +274,7 @@ desktop.failing(REJECTED);
     Machine broken = fixture.worker(2, 1, SECOND).failing(REJECTED);
     submit(2, 50);
     fixture.run(Duration.ofMinutes(10));
-    long before = fixture.awardsByWorker().get(2);
+    Long before = fixture.awardsByWorker().get(2);
 
     fixture.lose(broken);
     fixture.worker(2, 1, SECOND).failing(REJECTED);
@@ -311,7 +310,7 @@ desktop.failing(REJECTED);
 
     fixture.lose(laptop);
     submit(9, 50);
- fixture.run(Duration.ofMinutes(9));
+    fixture.run(Duration.ofMinutes(9));
 
     assertThat(fixture.outcome(50)).isEmpty();
   }
