@@ -20,7 +20,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
@@ -57,9 +56,10 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
  * a multipart upload, they leave nothing invisible behind after a crash. Each part of 128 KiB in
  * them is preceded by its checksum, so a range is checked without reading the rest.
  *
- * <p>After a failed call the bucket counts as down, and calls of that kind fail at once until a
- * probe succeeds. A <em>marker</em> object tells a bucket that has lost one file from one that is
- * wrong or empty, which must not fail every job.
+ * <p>After a failed write, further writes fail at once until a probe succeeds. A failed read may be
+ * due to its one object, so it only triggers a probe, and the bucket counts as down if that fails.
+ * A <em>marker</em> object tells a bucket that has lost one file from one that is wrong or empty,
+ * which must not fail every job.
  */
 final class Bucket implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Bucket.class);
@@ -79,7 +79,7 @@ final class Bucket implements AutoCloseable {
    */
   private static final int WRITES_AT_ONCE = 24;
 
-  /** A failure that no probe explains is reported for this long at most. */
+  /** A failed write that no probe explains is reported for this long at most. */
   private static final Duration MAX_UNEXPLAINED = Duration.ofMinutes(3);
 
   /** The time between two probes of a bucket that works. */
@@ -115,11 +115,13 @@ final class Bucket implements AutoCloseable {
   private volatile int partsPerRead = 4;
 
   /**
-   * The last failed read and write of a file, by the health that each has left. A probe is tiny,
-   * and may pass although the bucket is nearly full or has lost a volume. So an entry stays until
-   * such a call succeeds, or a probe fails too.
+   * The last failed write of a file. A probe is tiny, and may pass although the bucket is nearly
+   * full. So this stays until a write succeeds, or a probe fails too.
    */
-  private final Map<Health, FailedCall> unexplained = new ConcurrentHashMap<>();
+  private volatile @Nullable FailedWrite unexplained;
+
+  /** The error of a read that has failed since the last probe. */
+  private final AtomicReference<@Nullable String> readError = new AtomicReference<>();
 
   /** Only the thread of the probes uses this. */
   private long probedAt = System.nanoTime();
@@ -135,7 +137,7 @@ final class Bucket implements AutoCloseable {
   }
 
   /** Only a repeated failure is reported, since a single one may lie between two probes. */
-  private record FailedCall(long atNanos, boolean isRepeated) {
+  private record FailedWrite(long atNanos, boolean isRepeated) {
     boolean isRecent() {
       return System.nanoTime() - atNanos < MAX_UNEXPLAINED.toNanos();
     }
@@ -283,12 +285,13 @@ final class Bucket implements AutoCloseable {
     reads.acquireUninterruptibly();
     try {
       requireReadable();
-      T answer = call.get();
-      unexplained.remove(Health.DOWN);
-      return answer;
+      return call.get();
     } catch (SdkException failed) {
       partsPerRead = 1;
-      throw noteFailedCall(Health.DOWN, failed);
+      if (!Thread.currentThread().isInterrupted()) {
+        readError.set(failed.getMessage());
+      }
+      throw failedCall(failed);
     } finally {
       reads.release();
     }
@@ -296,10 +299,15 @@ final class Bucket implements AutoCloseable {
 
   /** It also tries a bucket that seems to work, so that an outage shows before a job meets it. */
   private void probe() {
-    if (works() && System.nanoTime() - probedAt > IDLE_PROBE_INTERVAL.toNanos()) {
+    String failedRead = readError.getAndSet(null);
+    if (works()
+        && (failedRead != null || System.nanoTime() - probedAt > IDLE_PROBE_INTERVAL.toNanos())) {
       probedAt = System.nanoTime();
       try {
         requireMarker();
+        if (failedRead != null) {
+          LOG.warn("The bucket {} works, but a file in it cannot be read: {}", url, failedRead);
+        }
       } catch (SdkException failed) {
         var _ = noteOutage(Health.DOWN, failed);
       }
@@ -310,15 +318,15 @@ final class Bucket implements AutoCloseable {
         health.set(Health.UP);
         LOG.info("The bucket {} works again", url);
       } catch (SdkException | DataAccessException stillDown) {
-        unexplained.clear();
+        unexplained = null;
         LOG.debug("The bucket {} is still down", url, stillDown);
       }
     }
   }
 
   Optional<JobFiles.Outage> outage() {
-    boolean isReadable = isReadable() && !keepsFailing(Health.DOWN);
-    return works() && isReadable && !keepsFailing(Health.REFUSES_WRITES)
+    boolean isReadable = isReadable();
+    return works() && !writesKeepFailing()
         ? Optional.empty()
         : Optional.of(
             new JobFiles.Outage(
@@ -328,17 +336,17 @@ final class Bucket implements AutoCloseable {
                 works()));
   }
 
-  private boolean keepsFailing(Health left) {
-    FailedCall last = unexplained.get(left);
+  private boolean writesKeepFailing() {
+    FailedWrite last = unexplained;
     return last != null && last.isRepeated() && last.isRecent();
   }
 
-  /** The lock makes calls that fail together count as one. */
-  private synchronized IOException noteFailedCall(Health left, Exception failure) {
+  /** The lock makes writes that fail together count as one. */
+  private synchronized IOException noteFailedWrite(Exception failure) {
     if (works() && !Thread.currentThread().isInterrupted()) {
-      unexplained.compute(left, (_, last) -> new FailedCall(System.nanoTime(), last != null));
+      unexplained = new FailedWrite(System.nanoTime(), unexplained != null);
     }
-    return noteOutage(left, failure);
+    return noteOutage(Health.REFUSES_WRITES, failure);
   }
 
   long failedWrites() {
@@ -382,14 +390,14 @@ final class Bucket implements AutoCloseable {
                   .key(key(copy, first))
                   .overrideConfiguration(call -> call.apiCallTimeout(WRITE_LIMIT)),
           RequestBody.fromContentProvider(object::stream, length, "application/octet-stream"));
-      unexplained.remove(Health.REFUSES_WRITES);
+      unexplained = null;
     } catch (SdkException | UncheckedIOException failed) {
       IOException own = unreadable.get();
       if (own != null) {
         throw own;
       }
       failedWrites.increment();
-      throw noteFailedCall(Health.REFUSES_WRITES, failed);
+      throw noteFailedWrite(failed);
     } finally {
       writes.release();
     }
@@ -515,7 +523,7 @@ final class Bucket implements AutoCloseable {
 
   private void requireReadable() throws IOException {
     if (!isReadable()) {
-      throw unavailable("an earlier read has failed");
+      throw unavailable("a probe has failed");
     }
   }
 
@@ -525,6 +533,10 @@ final class Bucket implements AutoCloseable {
         && health.getAndUpdate(old -> old == Health.DOWN ? old : left) == Health.UP) {
       LOG.warn("Jobs with files wait, because the bucket {} fails: {}", url, failure.getMessage());
     }
+    return failedCall(failure);
+  }
+
+  private static IOException failedCall(Exception failure) {
     IOException outage = unavailable("a call has failed");
     // As the cause, a reset connection would make Spring think that its own client has left.
     outage.addSuppressed(failure);

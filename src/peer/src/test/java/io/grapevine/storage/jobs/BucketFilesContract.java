@@ -250,11 +250,11 @@ abstract class BucketFilesContract extends JobFilesContract {
     saved.keySet().forEach(bucket::delete);
 
     assertThatThrownBy(() -> assertResult(job, "A")).hasStackTraceContaining(MARKER);
-    assertThat(store.files().outage()).isPresent();
+    JobTreesContract.await(() -> store.files().outage().isPresent());
     assertThat(store.files().isLost(blob("A").digest(), SIZE)).isFalse();
 
     saved.forEach(bucket::put);
-    // The outage may have ended before any probe has seen it.
+
     JobTreesContract.await(() -> store.files().outage().isEmpty());
     assertResult(job, "A");
   }
@@ -269,6 +269,7 @@ abstract class BucketFilesContract extends JobFilesContract {
     bucket.refuse();
     assertThatThrownBy(() -> database.blobs().open(blob("b").digest(), SIZE).array())
         .hasRootCauseInstanceOf(StoreAccessException.class);
+    JobTreesContract.await(() -> store.files().outage().isPresent());
 
     assertThatThrownBy(firstByte::get).hasMessageContaining("the bucket is unavailable");
   }

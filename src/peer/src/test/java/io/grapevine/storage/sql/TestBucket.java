@@ -104,10 +104,14 @@ public final class TestBucket implements AutoCloseable {
     static final S3Client CLIENT = start(PORT);
   }
 
-  private static S3Client start(int port) {
+  static void setCredentials() {
     System.setProperty("aws.accessKeyId", "tests");
     System.setProperty(SECRET_PROPERTY, SECRET);
     System.setProperty("aws.disableEc2Metadata", "true");
+  }
+
+  private static S3Client start(int port) {
+    setCredentials();
     try {
       Path folder = Files.createTempDirectory("weed");
       Path log = folder.resolve("log");

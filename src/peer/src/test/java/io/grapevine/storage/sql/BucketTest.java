@@ -1,0 +1,80 @@
+package io.grapevine.storage.sql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.awaitility.Awaitility.await;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import io.grapevine.job.data.Blob;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** A bucket whose files cannot be read, which no real server can be told to do. */
+@Tag("slow")
+class BucketTest {
+  private static final Blob FILE = Blob.of(new byte[] {1});
+
+  private final AtomicInteger probes = new AtomicInteger();
+  private volatile boolean isMarkerReadable = true;
+  private HttpServer server;
+  private Bucket bucket;
+
+  @BeforeEach
+  void start() throws IOException {
+    TestBucket.setCredentials();
+    server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.createContext("/", this::answer);
+    server.start();
+    bucket =
+        new Bucket(
+            "http://127.0.0.1:%d/files".formatted(server.getAddress().getPort()),
+            "own",
+            () -> false);
+    bucket.start(false);
+  }
+
+  @AfterEach
+  void stop() {
+    bucket.close();
+    server.stop(0);
+  }
+
+  @Test
+  void failedReadsDeclareNoOutageWhileTheProbePasses() throws IOException {
+    for (int round = 1; round <= 2; round++) {
+      assertThatIOException().isThrownBy(() -> bucket.read(FILE.digest(), 1, 0));
+      bucket.write(FILE.digest(), FILE, 0);
+      int expected = round;
+      await().until(() -> probes.get() >= expected);
+      assertThat(bucket.outage()).isEmpty();
+    }
+  }
+
+  @Test
+  void failedReadIsAnOutageIfTheProbeFailsToo() {
+    isMarkerReadable = false;
+
+    assertThatIOException().isThrownBy(() -> bucket.read(FILE.digest(), 1, 0));
+
+    await().until(() -> bucket.outage().isPresent());
+  }
+
+  private void answer(HttpExchange call) throws IOException {
+    try (call) {
+      var _ = call.getRequestBody().readAllBytes();
+      String path = call.getRequestURI().getPath();
+      boolean isRead = call.getRequestMethod().equals("GET");
+      boolean isProbe = isRead && path.endsWith("grapevine-store");
+      boolean works = !isRead || path.endsWith("absent") || (isProbe && isMarkerReadable);
+      call.sendResponseHeaders(works ? 200 : 403, -1);
+      probes.addAndGet(isProbe ? 1 : 0);
+    }
+  }
+}
