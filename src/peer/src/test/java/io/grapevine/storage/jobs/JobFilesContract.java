@@ -193,6 +193,21 @@ abstract class JobFilesContract {
   }
 
   @Test
+  void releasedResultCountsTowardsTheLimitOfUsedPayloads() {
+    run("ada", "a", file("A"));
+    store.release(run("ada", "b", file("B")));
+    Duration day = Duration.ofDays(1);
+    var limits = new JobStoreConfig(day, day, 1_000, 0, (long) PLENTY * SIZE, PATIENCE, true);
+
+    Sweeps.unpinJobs(database.folder());
+    var _ =
+        new FileRetention(database, store.backend.tables.files, limits, after(AFTER_THE_HOUR))
+            .apply();
+
+    assertThat(stored()).containsExactly("A");
+  }
+
+  @Test
   void treeReleasesEachPayloadWithItsChildAndTheResultsWithItsSuccess() {
     JobId tree = submit("video");
     answer("video", children(child("a"), child("b"), lastStep("logo")));

@@ -157,8 +157,8 @@ final class JobResultController {
     return ProblemException.of(
         ProblemType.FILE_GONE,
         "The job does not have this file any more. Submit the job again. Results stay longer with a"
-            + " higher grapevine.storage.max-results-size, and used payloads with a higher"
-            + " max-kept-size.");
+            + " higher grapevine.storage.max-results-size, and used payloads and released jobs with"
+            + " a higher max-kept-size.");
   }
 
   private static ResponseEntity<Resource> send(

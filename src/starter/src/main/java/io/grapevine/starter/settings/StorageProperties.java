@@ -27,7 +27,7 @@ import org.springframework.util.unit.DataSize;
  * @param maxKept jobs that are kept after a success, and as many again without one; the oldest are
  *     removed first
  * @param maxKeptSize total size of each of these two groups, and as much again for the files in the
- *     payloads of successes
+ *     payloads of successes and of released jobs
  * @param maxResultsSize total size of the files of results and of dead jobs; by default half of the
  *     disk space that would be free without them, 20GB in PostgreSQL, and 1TB in a bucket
  */
