@@ -2430,7 +2430,7 @@ components:
         worker: null, workerName: null, labels: {team: search}, timeout: PT8760H, maxAttempts: 3, delivery: AT_LEAST_ONCE,
         requirements: null, policy: null, priority: NORMAL, attemptTimeout: PT10M, workers: [], preferredWorker: null,
         readers: [], callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null,
-        after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: null, waitsFor: null, retrying: false,
+        after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: null, waitsFor: null, waitCause: null, retrying: false,
         error: null, nextAttemptAt: null, retryOf: null, retriedBy: null, parent: null, part: null, children: null,
         progress: null, attempts: [], bids: [], refusals: [], callbackStatus: null, outcomeOnly: false}
     RetriedJob:
@@ -2442,7 +2442,7 @@ components:
         worker: null, workerName: null, labels: {}, timeout: PT8760H, maxAttempts: 3, delivery: AT_LEAST_ONCE,
         requirements: null, policy: null, priority: NORMAL, attemptTimeout: PT10M, workers: [], preferredWorker: null,
         readers: [], callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null,
-        after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: null, waitsFor: null, retrying: false,
+        after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: null, waitsFor: null, waitCause: null, retrying: false,
         error: null, nextAttemptAt: null, retryOf: "01a2cf58-4768-701a-a40b-1e419436eef2", retriedBy: null, parent: null,
         part: null, children: null, progress: null, attempts: [], bids: [], refusals: [], callbackStatus: null,
         outcomeOnly: false}
@@ -2455,7 +2455,7 @@ components:
         worker: null, workerName: null, labels: {}, timeout: PT8760H, maxAttempts: 3, delivery: AT_LEAST_ONCE,
         requirements: null, policy: null, priority: NORMAL, attemptTimeout: PT10M, workers: [], preferredWorker: null,
         readers: [], callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null,
-        after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: null, waitsFor: null, retrying: false,
+        after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: null, waitsFor: null, waitCause: null, retrying: false,
         error: null, nextAttemptAt: null, retryOf: "01a2cf58-48ed-7562-a40b-1e4093c69b33", retriedBy: null, parent: null,
         part: null, children: null, progress: null, attempts: [], bids: [], refusals: [], callbackStatus: null,
         outcomeOnly: false}], skipped: [], nextCursor: null}
@@ -2469,7 +2469,7 @@ components:
         maxAttempts: 3, delivery: AT_LEAST_ONCE, requirements: null, policy: null, priority: NORMAL, attemptTimeout: PT10M,
         workers: [], preferredWorker: null, readers: [], callback: null, runAt: null, delay: null, backoff: null,
         concurrencyKey: null, concurrencyLimit: null, after: [], afterAny: [], uniqueKey: null, payloadFrom: null,
-        queuedFor: null, waitsFor: null, retrying: false, error: "cancelled by the client", nextAttemptAt: null,
+        queuedFor: null, waitsFor: null, waitCause: null, retrying: false, error: "cancelled by the client", nextAttemptAt: null,
         retryOf: null, retriedBy: null, parent: null, part: null, children: null, progress: null, attempts: [], bids: [],
         refusals: [], callbackStatus: null, outcomeOnly: false}
 
@@ -2771,7 +2771,8 @@ components:
           description: For programs.
           x-extensible-enum:
             [NO_WORKERS, ALL_REFUSED, ATTEMPTS_EXHAUSTED, DEADLINE_EXCEEDED, CANCELLED, INPUT_REJECTED, WORK_FAILED,
-            UNREACHABLE, POSSIBLY_STARTED, WORKER_STOPPING, INTERNAL, THROTTLED, DEFERRED]
+            UNREACHABLE, POSSIBLY_STARTED, WORKER_STOPPING, INTERNAL, THROTTLED, DEFERRED, DEFERRED_FOR_SPACE, DISK_FULL,
+            PAYLOAD_UNREADABLE]
         detail:
           type: string
           description: "For people: what happened and what to do."
@@ -3028,6 +3029,13 @@ components:
             worker, or the end of a pause of its work type. Unless the job is SCHEDULED, it is null at a requester that
             does not run the job, and lists have it only for retrying jobs. A RUNNING job has it, and no progress, while the
             contact of its attempt is not HEARD.
+        waitCause:
+          type: [string, "null"]
+          description: The cause of that wait, for programs. It is null exactly when waitsFor is, whose wording may change.
+          x-extensible-enum:
+            [TIME, PREDECESSOR, CONCURRENCY_KEY, SILENT_WORKER, NO_WORKER, TOO_LARGE, BUSY, BETTER_WORKER, TURN, RETRY, MISMATCH,
+            OTHER_WORKER, QUARANTINE, THROTTLED, PAUSED, RATE_LIMIT, REQUESTER_FULL, DISK_FULL, RETAINED_RESULTS, OLDER_SPLIT_JOB,
+            STORE, BUCKET, SLOT, null]
           example: gpu-box is busy until about 14:05 CET. 3 such jobs wait.
         progress:
           anyOf: [{$ref: "#/components/schemas/Progress"}, {type: "null"}]
@@ -3060,7 +3068,7 @@ components:
         [after, attemptTimeout, attempts, backoff, bids, callback, callbackStatus, children, concurrencyKey, concurrencyLimit,
         delivery, error, failure, finishedAt, preferredWorker, id, labels, maxAttempts, nextAttemptAt, outcomeOnly, parent,
         part, policy, priority, progress, queuedFor, readers, refusals, requester, requesterName, requirements, result, retrying,
-        retriedBy, retryOf, runAt, status, submittedAt, submitter, timeout, type, waitsFor, worker, workerName, workers]
+        retriedBy, retryOf, runAt, status, submittedAt, submitter, timeout, type, waitCause, waitsFor, worker, workerName, workers]
       example:
         {id: "01a2cf58-425f-72bb-a40b-1e45c6634f66", type: echo, status: SUCCEEDED, result: {mediaType: application/json,
         size: 33, digest: "76dc4bf7cdfdf343fbee4e1355f9632b2d9d503a34ff2c4d4d9875bdaeaa9676", json: {greeting: hello,
@@ -3070,7 +3078,7 @@ components:
         timeout: PT8760H, maxAttempts: 3, delivery: AT_LEAST_ONCE, requirements: null, policy: null, priority: NORMAL,
         attemptTimeout: PT10M, workers: [], preferredWorker: null, readers: [], callback: null, runAt: null, delay: null,
         backoff: null, concurrencyKey: null, concurrencyLimit: null, after: [], afterAny: [], uniqueKey: null,
-        payloadFrom: null, queuedFor: "PT0.001S", waitsFor: null, retrying: false, error: null, nextAttemptAt: null,
+        payloadFrom: null, queuedFor: "PT0.001S", waitsFor: null, waitCause: null, retrying: false, error: null, nextAttemptAt: null,
         retryOf: null, retriedBy: null, parent: null, part: null, children: null, progress: null, attempts: [{number: 1,
         award: 1, worker: "12D3KooWN5A9Nh9WaP8Covr5KB1Y9CuMNtfBBrtNreaiRpMQn2EG", workerName: worker-1,
         awardedAt: "2027-01-01T03:43:17.599Z", startedAt: "2027-01-01T03:43:17.662Z", endedAt: "2027-01-01T03:43:17.725Z",
@@ -3224,7 +3232,7 @@ components:
         workerName: worker-1, labels: {team: search}, timeout: PT8760H, maxAttempts: 3, delivery: AT_LEAST_ONCE,
         requirements: null, policy: null, priority: NORMAL, attemptTimeout: PT10M, workers: [], preferredWorker: null,
         readers: [], callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null,
-        after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: "PT0.001S", waitsFor: null, retrying: false,
+        after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: "PT0.001S", waitsFor: null, waitCause: null, retrying: false,
         error: null, nextAttemptAt: null, retryOf: null, retriedBy: null, parent: null, part: null, children: null,
         progress: null, attempts: [{number: 1, award: 1, worker: "12D3KooWN5A9Nh9WaP8Covr5KB1Y9CuMNtfBBrtNreaiRpMQn2EG",
         workerName: worker-1, awardedAt: "2027-01-01T03:43:17.599Z", startedAt: "2027-01-01T03:43:17.662Z",
@@ -3467,7 +3475,7 @@ components:
         worker: null, workerName: null, labels: {}, timeout: PT8760H, maxAttempts: 3, delivery: AT_LEAST_ONCE,
         requirements: null, policy: null, priority: NORMAL, attemptTimeout: PT10M, workers: [], preferredWorker: null,
         readers: [], callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null,
-        after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: null, waitsFor: null, retrying: false,
+        after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: null, waitsFor: null, waitCause: null, retrying: false,
         error: "cancelled by the client", nextAttemptAt: null, retryOf: "01a2cf58-4768-701a-a40b-1e419436eef2",
         retriedBy: null, parent: null, part: null, children: null, progress: null, attempts: [], bids: [], refusals: [],
         callbackStatus: null, outcomeOnly: false}], skipped: [], nextCursor: null}

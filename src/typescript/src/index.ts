@@ -45,6 +45,8 @@ export interface JobState {
   children: { total: number; running: number; succeeded: number; failed: number; lastStep: string | null } | null;
   finishedAt: string | null;
   waitsFor: string | null;
+  /** The cause of that wait as a code, such as `NO_WORKER`. */
+  waitCause: string | null;
   progress: Progress | null;
   attempts: { number: number; workerName: string | null; detail: string; stackTrace: string | null }[];
   failure: { code: string; detail: string; retryable: boolean; job?: string; stackTrace?: string } | null;

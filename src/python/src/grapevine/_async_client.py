@@ -70,6 +70,7 @@ MAX_INLINE_BYTES = 8 << 20
 SLOWEST_BYTES_PER_SECOND = 50_000
 _ANYTHING = Decoder(Any)
 _NO_ROOM = (429, 503)
+_WAITS_FOR_DISK_SPACE = ("DISK_FULL", "RETAINED_RESULTS", "OLDER_SPLIT_JOB")
 
 
 class AsyncClient:
@@ -605,8 +606,7 @@ class _Pending:
         if first.id in self._early:
             return self._early.pop(first.id)
         while not (state := await first._state(wait=5, headers={"Prefer": "wait=5"}))["finishedAt"]:
-            is_kept = any(it.get("contact") == "RESULT_WAITING" for it in state["attempts"])
-            if is_kept or "no room" in (state["waitsFor"] or ""):
+            if state["waitCause"] in _WAITS_FOR_DISK_SPACE:
                 await self._collect_later_results()
             await first._io.sleep(0.05)
         _warn_of_mixed_versions(state)

@@ -101,7 +101,8 @@ class _InlinePeer:
             )
         id = str(uuid.uuid4())
         state: dict[str, Any] = {"id": id, "type": type, "status": "RUNNING", "attempts": []}
-        state |= dict.fromkeys(("result", "failure", "progress", "waitsFor", "payloadFrom", "finishedAt"))
+        state |= dict.fromkeys(("result", "failure", "progress", "payloadFrom", "finishedAt"))
+        state |= dict.fromkeys(("waitsFor", "waitCause"))
         state |= {"parent": parent, "children": None, "workerName": "inline"}
         self.jobs.append(state)
         self._states[id] = state

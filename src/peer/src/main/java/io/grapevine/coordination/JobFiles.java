@@ -30,6 +30,11 @@ public interface JobFiles {
    */
   record Outage(String detail, boolean isReadable, boolean mayBeOver) {}
 
+  /** Whether the files are in a bucket. Never waits. */
+  default boolean areInBucket() {
+    return false;
+  }
+
   /** Empty unless the store has a bucket that fails. Never waits. */
   Optional<Outage> outage();
 

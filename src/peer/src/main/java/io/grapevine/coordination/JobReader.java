@@ -33,11 +33,19 @@ public interface JobReader {
   /** The files of jobs and clients. */
   JobFiles files();
 
+  /** The order of split jobs on a full disk. */
+  default TreeOrder treeOrder() {
+    return TreeOrder.NONE;
+  }
+
   /** The logs of the attempts. */
   AttemptLogs logs();
 
   /** The job that retries the given job; empty if it has not been retried. */
   Optional<JobId> retriedBy(JobId id);
+
+  /** Whether a job was cancelled because a predecessor has ended without success. */
+  boolean isCancelledByPredecessor(JobId id);
 
   /** Gives access to the jobs that other requesters run on this store. */
   SharedStore shared();

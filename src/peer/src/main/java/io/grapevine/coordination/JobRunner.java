@@ -32,6 +32,11 @@ public interface JobRunner extends AutoCloseable {
     return Long.MAX_VALUE;
   }
 
+  /** Whether jobs of this type wait until finished jobs have freed disk space. Never blocks. */
+  default boolean awaitsDiskSpace(WorkType type) {
+    return false;
+  }
+
   /**
    * Why the settings of this machine allow no work at the moment, such as its hours; empty if they
    * do. Never waits.

@@ -8,14 +8,12 @@ import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.OptionRules;
-import io.grapevine.job.Outcome;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.function.Function;
@@ -37,8 +35,6 @@ public record Retries(JobReader store) {
     }
   }
 
-  private static final String CAUSED_BY_PREDECESSOR =
-      "\nThe job was cancelled, because its predecessor ";
   private static final int PAGE = 100;
 
   /**
@@ -46,7 +42,8 @@ public record Retries(JobReader store) {
    * from job to job.
    */
   public static String cancellationBy(JobId predecessor, JobStatus outcome, String error) {
-    return "%s%s%s ended as %s.".formatted(error, CAUSED_BY_PREDECESSOR, predecessor, outcome);
+    return "%s\nThe job was cancelled, because its predecessor %s ended as %s."
+        .formatted(error, predecessor, outcome);
   }
 
   /**
@@ -87,10 +84,7 @@ public record Retries(JobReader store) {
   }
 
   private boolean retrySuccessor(Job job, Function<JobRequest, ?> submit) {
-    if (Optional.ofNullable(job.outcome())
-        .map(Outcome::failure)
-        .filter(it -> it.detail().contains(CAUSED_BY_PREDECESSOR))
-        .isEmpty()) {
+    if (!store.isCancelledByPredecessor(job.id())) {
       return false;
     }
     try {

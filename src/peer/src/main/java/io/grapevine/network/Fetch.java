@@ -62,8 +62,11 @@ final class Fetch {
     /** Whether {@link #open} has this blob already, and the sender is entitled to name it. */
     boolean has(Digest digest, long size) throws IOException;
 
-    /** There is room for the blobs that it lacks, and their transfer begins. */
-    default void begins() {}
+    /**
+     * The missing blobs, which have this size in bytes, fit the disk. Their transfer begins unless
+     * this throws.
+     */
+    default void begins(long bytes) throws DiskFullException {}
 
     /**
      * Bytes have come, or this peer is itself the cause of a delay. So the lease must not expire.
@@ -163,8 +166,9 @@ final class Fetch {
       }
     }
     if (!missing.isEmpty()) {
-      scope.allowance().expect(missing.stream().mapToLong(downloads::remaining).sum());
-      receiver.begins();
+      long bytes = missing.stream().mapToLong(downloads::remaining).sum();
+      scope.allowance().expect(bytes);
+      receiver.begins(bytes);
     }
     // A fetch has no claim while it waits for another, so two cannot wait for each other.
     while (!missing.isEmpty()) {

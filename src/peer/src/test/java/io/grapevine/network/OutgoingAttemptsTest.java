@@ -209,7 +209,7 @@ class OutgoingAttemptsTest {
     assertThat(fixture.events.nextOfAttempt())
         .isEqualTo(new AttemptEvent.AwardConfirmed(attempt(1)));
     assertThat(fixture.events.nextOfAttempt())
-        .isEqualTo(new AttemptEvent.ResultAnnounced(attempt(1), true, false));
+        .isEqualTo(new AttemptEvent.ResultAnnounced(attempt(1), true));
     var received = (AttemptEvent.ResultReceived) fixture.events.nextOfAttempt();
     assertThat(received.result().digest()).isEqualTo(LARGE.digest());
     assertThat(received.slotFor()).isEqualTo(OutgoingFixture.SLOT_TIME);

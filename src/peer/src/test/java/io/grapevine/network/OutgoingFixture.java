@@ -162,7 +162,7 @@ final class OutgoingFixture implements AutoCloseable {
       boolean isExpected =
           event instanceof AttemptEvent.AwardConfirmed
               || event instanceof AttemptEvent.HeartbeatReceived
-              || event.equals(new AttemptEvent.ResultAnnounced(attempt, true, false));
+              || event.equals(new AttemptEvent.ResultAnnounced(attempt, true));
       if (!isExpected) {
         throw new AssertionError("no result but " + event);
       }

@@ -95,8 +95,7 @@ class PayloadAheadTest {
     RawFiles.Request request = requester.worker.files.next();
     events.schedulerEvents.removeIf(AttemptEvent.HeartbeatReceived.class::isInstance);
     assertThat(events.nextOfAttempt()).isEqualTo(new AttemptEvent.AwardConfirmed(ATTEMPT));
-    assertThat(events.nextOfAttempt())
-        .isEqualTo(new AttemptEvent.ResultAnnounced(ATTEMPT, true, false));
+    assertThat(events.nextOfAttempt()).isEqualTo(new AttemptEvent.ResultAnnounced(ATTEMPT, true));
     await()
         .until(
             () -> {

@@ -145,7 +145,8 @@ public final class TestPeer implements AutoCloseable {
   }
 
   /** A peer whose files arrive in this folder. */
-  static TestPeer of(KeyPair identity, FileFolder folder, UnaryOperator<TestComponents> change)
+  public static TestPeer of(
+      KeyPair identity, FileFolder folder, UnaryOperator<TestComponents> change)
       throws IOException {
     TestPeer peer = new TestPeer(() -> Networks.own(identity), Networks.config(folder), change);
     folder.addPeer(peer.coordination::usesFilesOf);

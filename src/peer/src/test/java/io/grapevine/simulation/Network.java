@@ -131,7 +131,7 @@ final class Network {
     deliver(stream, stream.requester, stream.worker, () -> noticeAtWorker(stream));
     stream.requester.open = false;
     stream.requester.peer.tellAttempt(
-        new AttemptEvent.ResultAnnounced(stream.assignment.attempt(), false, false));
+        new AttemptEvent.ResultAnnounced(stream.assignment.attempt(), false));
   }
 
   /** A last message to the requester, after which the worker's end is closed. */

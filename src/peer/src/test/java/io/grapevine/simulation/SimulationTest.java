@@ -79,7 +79,8 @@ class SimulationTest {
     Set<ClaimFault> claimFaults = EnumSet.noneOf(ClaimFault.class);
     long recovered = 0;
     Set<Class<?>> expected = eventsAndEffectsWithoutDefects();
-    // The rarest effects occur in one world of a hundred, and each change of the scheduler moves them.
+    // The rarest effects occur in one world of a hundred, and each change of the scheduler moves
+    // them.
     for (long seed = 0; seed < 300 || (seed < 3_000 && !seen.containsAll(expected)); seed++) {
       Safety world = Simulation.run(seed);
       outcomes.addAll(world.outcomes().keySet());
@@ -120,6 +121,8 @@ class SimulationTest {
             SchedulerEvent.RunRequested.class,
             // It only labels an attempt, and the code of simulated workers has no version.
             SchedulerEvent.AttemptEvent.RunBegan.class,
+            // Simulated jobs do not split.
+            SchedulerEvent.AttemptEvent.TreeLacksSpace.class,
             // With a store that does not outlive the process.
             SchedulerEvent.CancelAll.class));
     return expected;

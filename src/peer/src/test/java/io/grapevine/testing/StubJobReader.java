@@ -51,6 +51,11 @@ public interface StubJobReader extends JobReader {
   }
 
   @Override
+  default boolean isCancelledByPredecessor(JobId id) {
+    return false;
+  }
+
+  @Override
   default Optional<JobId> retriedBy(JobId id) {
     return Optional.empty();
   }

@@ -3,6 +3,7 @@ package io.grapevine.testing;
 import io.grapevine.coordination.JobTrees;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.WaitReason;
 import java.util.List;
 import java.util.Optional;
 
@@ -29,7 +30,7 @@ public interface StubJobTrees extends JobTrees {
   }
 
   @Override
-  default Optional<String> obstacle(JobId parent) {
+  default Optional<WaitReason.Cause> obstacle(JobId parent) {
     return Optional.empty();
   }
 

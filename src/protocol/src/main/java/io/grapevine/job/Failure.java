@@ -31,19 +31,6 @@ public record Failure(
    */
   public static final String SCHEMA_ATTRIBUTE = "payload-schema";
 
-  /**
-   * Words in each reason for which a job waits for its requester's disk. The command {@code map}
-   * looks for them.
-   */
-  public static final String NO_ROOM = "has no room for";
-
-  /** The detail with which a peer's own worker defers a job whose result would not fit. */
-  public static final String AWAITS_ROOM =
-      "the disk of this peer "
-          + NO_ROOM
-          + " further results, until finished jobs are released,"
-          + " deleted or an hour old";
-
   private static final int MAX_SCHEMA_LENGTH = 64;
 
   /** The maximum length of a stack trace, in characters. */
@@ -101,6 +88,11 @@ public record Failure(
   /** The same failure with a stack trace. */
   public Failure with(String trace) {
     return new Failure(code, detail, retryable, retryAfter, trace, schema);
+  }
+
+  /** The same failure with another code. */
+  public Failure with(FailureCode other) {
+    return new Failure(other, detail, retryable, retryAfter, stackTrace, schema);
   }
 
   /** Whether this worker will never reach what the job needs, so that only others may try. */

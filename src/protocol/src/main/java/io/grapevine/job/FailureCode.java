@@ -32,10 +32,19 @@ public enum FailureCode {
    */
   THROTTLED,
   /** Like {@link #THROTTLED}, but the limit applies only to this job. */
-  DEFERRED;
+  DEFERRED,
 
-  /** Whether a rate limit kept the work from starting, so that the job only has to wait. */
+  /** Like {@link #DEFERRED}, but the job waits for disk space at its requester. */
+  DEFERRED_FOR_SPACE,
+
+  /** The requester's disk has too little space for the job's files. */
+  DISK_FULL,
+
+  /** The requester could not read the payload from its store or bucket. No attempt is used up. */
+  PAYLOAD_UNREADABLE;
+
+  /** Whether a limit kept the work from starting, so that the job only has to wait. */
   public boolean isLimit() {
-    return this == THROTTLED || this == DEFERRED;
+    return this == THROTTLED || this == DEFERRED || this == DEFERRED_FOR_SPACE;
   }
 }

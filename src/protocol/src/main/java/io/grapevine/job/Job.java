@@ -243,7 +243,7 @@ public record Job(
    * @param detail a human-readable explanation of the end; may be empty
    * @param progress the latest report of the handler, also after the end; absent before the first
    * @param progressAt when the latest progress report arrived
-   * @param stackTrace the stack trace of the handler, if it has failed with one
+   * @param verdict the failure with which it has ended, if there was one
    * @param codeVersion the version of the code that has run it; null before the end, and if it has
    *     none
    * @param lapse the latest change of contact, present while the attempt is open and its contact is
@@ -261,7 +261,7 @@ public record Job(
       String detail,
       @Nullable Progress progress,
       @Nullable Instant progressAt,
-      @Nullable String stackTrace,
+      @Nullable Failure verdict,
       @Nullable String codeVersion,
       JobEvent.@Nullable ContactChanged lapse) {
     private static Attempt of(JobEvent.Awarded awarded, int number) {
@@ -282,6 +282,16 @@ public record Job(
           null);
     }
 
+    /** The stack trace of the handler, if it has failed with one. */
+    public @Nullable String stackTrace() {
+      return verdict == null ? null : verdict.stackTrace();
+    }
+
+    /** Whether it has ended with a failure of this code. */
+    public boolean hasEndedWith(FailureCode code) {
+      return verdict != null && verdict.code() == code;
+    }
+
     /** Whether its handler may have run, or may yet. */
     public boolean mayHaveStarted() {
       return end == null || !end.rulesOutStart(startedAt != null);
@@ -300,7 +310,7 @@ public record Job(
           detail,
           progress,
           progressAt,
-          stackTrace,
+          verdict,
           codeVersion,
           change.contact() == Contact.HEARD ? null : change);
     }
@@ -318,7 +328,7 @@ public record Job(
           detail,
           progress,
           progressAt,
-          stackTrace,
+          verdict,
           codeVersion,
           lapse);
     }
@@ -336,13 +346,13 @@ public record Job(
           detail,
           next,
           at,
-          stackTrace,
+          verdict,
           codeVersion,
           lapse);
     }
 
     Attempt ended(JobEvent.AttemptEnded it) {
-      String trace = it.verdict() == null ? null : it.verdict().stackTrace();
+
       return new Attempt(
           id,
           number,
@@ -355,7 +365,7 @@ public record Job(
           it.detail(),
           progress,
           progressAt,
-          trace,
+          it.verdict(),
           it.codeVersion(),
           null);
     }

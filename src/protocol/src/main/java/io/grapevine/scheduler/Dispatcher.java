@@ -684,7 +684,10 @@ final class Dispatcher {
     Set<Quarantine> found = new LinkedHashSet<>();
     registries.forEach(
         (kind, registry) ->
-            registry.quarantine().quarantined().forEach(it -> found.add(it.reliability().describe(it.id(), kind.type()))));
+            registry
+                .quarantine()
+                .quarantined()
+                .forEach(it -> found.add(it.reliability().describe(it.id(), kind.type()))));
     return found;
   }
 

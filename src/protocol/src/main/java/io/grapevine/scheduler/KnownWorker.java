@@ -168,7 +168,7 @@ final class KnownWorker {
 
   /** The worker has disconnected, and may come back with another schema. */
   void disconnected() {
-    
+
     attributes = Attributes.NONE;
   }
 
@@ -195,7 +195,7 @@ final class KnownWorker {
     attributes = bid.attributes();
     bidAttributes = attributes;
     bidAt = now;
-    
+
     maxPayloadSize = bid.maxPayloadSize();
     said = bid.runTime();
     int inUse = Objects.requireNonNullElse(bid.inUse(), running.size() - unsent.size());
@@ -298,7 +298,7 @@ final class KnownWorker {
 
   /** The seconds until the results of so many held jobs, which wait at least for the oldest run. */
   double secondsIfHeld(JobSpec job, int count, Instant now) {
-    
+
     return Math.max(
         credit.secondsBehind(running.size() + count - 1, job.payload().size()),
         2 * credit.runSeconds() - oldestSeconds(now));
@@ -376,8 +376,8 @@ final class KnownWorker {
   /** Records that a heartbeat or result has arrived from any attempt at this worker. */
   void works(Instant now) {
     workedAt = now;
- availableAt = now;
- occupied(now);
+    availableAt = now;
+    occupied(now);
   }
 
   boolean hasWorkedSince(Instant instant) {
@@ -415,8 +415,8 @@ final class KnownWorker {
    */
   void succeeded(@Nullable Stopwatch stopwatch, Instant now) {
     reliability.succeeded();
- returnsJobs = false;
- productiveAt = now;
+    returnsJobs = false;
+    productiveAt = now;
     if (stopwatch != null) {
       latest.addLast(stopwatch);
       while (latest.size()
@@ -429,11 +429,11 @@ final class KnownWorker {
   /** The worker has deferred a job, or has handed it back. */
   void returned() {
     returnsJobs = true;
- }
+  }
 
- boolean returnsJobs() {
- return returnsJobs;
- }
+  boolean returnsJobs() {
+    return returnsJobs;
+  }
 
   /** An attempt has ended by a fault of its handler or of this worker. */
   void failed(JobId job, AttemptEnd end, String error, Instant now) {

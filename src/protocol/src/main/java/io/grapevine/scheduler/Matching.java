@@ -24,8 +24,9 @@ import java.util.function.ToDoubleFunction;
  * waiting. The aim is the earliest expected result, which is not always the first free slot.
  *
  * <ol>
- *   <li>A worker is eligible if it accepts the job, and is held back neither by the {@link QuarantinePolicy} nor by the {@link Throttle}. A worker that has tried this job before comes
- *       last.
+ *   <li>A worker is eligible if it accepts the job, and is held back neither by the {@link
+ *       QuarantinePolicy} nor by the {@link Throttle}. A worker that has tried this job before
+ *       comes last.
  *   <li>The slot with the soonest expected result wins. Estimates within 25 % count as equal, and
  *       then the least used worker wins, as masa-oracle issue 507 asks. Missing a soft requirement
  *       counts like being slower. With the policy {@link SelectionPolicy#FAIR}, the worker that has
@@ -246,7 +247,7 @@ final class Matching {
     workers.removeIf(one -> !(one.isPresent(now) || one.hasRoom()) || !job.mayStartAt(one, now));
     workers.removeIf(one -> isDelayedUntil(registry.throttle().nextAt(one.id()), now));
     workers.removeIf(one -> isDelayedUntil(registry.quarantine().allowedFrom(one, job, now), now));
-if (workers.stream()
+    if (workers.stream()
         .anyMatch(one -> !job.hasTried(one.id()) && (one.free(now) > 0 || one.hasRoom()))) {
       workers.removeIf(one -> job.hasTried(one.id()));
     }

@@ -11,11 +11,12 @@ import java.util.stream.Stream;
  * the free one, and would otherwise use up the attempts of a whole backlog. Two rules prevent that:
  *
  * <ol>
- *   <li>A worker that keeps failing a type which another worker does well is in <em>quarantine</em>:
- *       until it succeeds, it gets only occasional trial jobs, and no final attempt. Ten minutes
- *       after the other worker last worked, it counts as the only machine, so its jobs may fail.
- *   <li>If only one worker has failed a job, the final attempt waits for another worker that is busy
- *       or was available within the last minute.
+ *   <li>A worker that keeps failing a type which another worker does well is in
+ *       <em>quarantine</em>: until it succeeds, it gets only occasional trial jobs, and no final
+ *       attempt. Ten minutes after the other worker last worked, it counts as the only machine, so
+ *       its jobs may fail.
+ *   <li>If only one worker has failed a job, the final attempt waits for another worker that is
+ *       busy or was available within the last minute.
  * </ol>
  *
  * <p>For example, a laptop converts videos and is closed, and the desktop then fails thirty files
@@ -41,7 +42,8 @@ record QuarantinePolicy(WorkerRegistry registry) {
   /** The workers that were in quarantine when they were last available. */
   Stream<KnownWorker> quarantined() {
     return registry.workers().stream()
-        .filter(it -> it.reliability().keepsFailing() && isOutlier(it, _ -> true, it.availableAt()));
+        .filter(
+            it -> it.reliability().keepsFailing() && isOutlier(it, _ -> true, it.availableAt()));
   }
 
   /**
@@ -58,7 +60,8 @@ record QuarantinePolicy(WorkerRegistry registry) {
 
   /**
    * The workers for which a job's final attempt waits, if one other worker has failed all earlier
-   * attempts. A worker that does much worse than that one is not worth the wait, and neither is one that only returns jobs.
+   * attempts. A worker that does much worse than that one is not worth the wait, and neither is one
+   * that only returns jobs.
    */
   List<KnownWorker> awaitedForFinalAttempt(WaitingJob job, AttemptBudget attempts, Instant now) {
     KnownWorker failed = attempts.onlyWorkerBeforeLastStart().map(registry::worker).orElse(null);
@@ -70,7 +73,7 @@ record QuarantinePolicy(WorkerRegistry registry) {
         .filter(it -> now.isBefore(it.availableAt().plus(FINAL_ATTEMPT_WAIT)))
         .filter(it -> !it.reliability().isOutlierBeside(failed.reliability().failureRate()))
         .filter(it -> !isInQuarantine(it, job, now))
-.filter(it -> !it.returnsJobs() || hasWorkedLately(it, now))
+        .filter(it -> !it.returnsJobs() || hasWorkedLately(it, now))
         .filter(it -> !attempts.hasLeftUnstarted(it.id(), now.minus(FINAL_ATTEMPT_WAIT)))
         .filter(it -> !registry.throttle().nextAt(it.id()).isAfter(now.plus(FINAL_ATTEMPT_WAIT)))
         .toList();

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A worker in quarantine gets one <em>trial</em> job after each interval, like a half-open
  * circuit breaker. The interval begins at a second, and doubles with each failed trial. Any success
- * ends the quarantine. A restart does not, because a worker that crashes on every job restarts all the time.
+ * ends the quarantine. A restart does not, because a worker that crashes on every job restarts all
+ * the time.
  */
 final class Reliability {
   private static final int MIN_FAILURES = 3;
@@ -49,7 +50,7 @@ final class Reliability {
   private static final Duration ONE_CRASH = Duration.ofSeconds(10);
 
   private boolean hasSucceeded;
-private long failuresInRow;
+  private long failuresInRow;
 
   /** The same failures, each with its weight. */
   private long weightInRow;
@@ -68,7 +69,7 @@ private long failuresInRow;
 
   void succeeded() {
     hasSucceeded = true;
-failuresInRow = 0;
+    failuresInRow = 0;
     weightInRow = 0;
     lostAt = Instant.MIN;
     failureRate -= SMOOTHING * failureRate;
@@ -81,12 +82,12 @@ failuresInRow = 0;
     if (isOnTrial) {
       interval = interval.next();
     }
-    
+
     if (isOnTrial || !isSuspect()) {
       nextTrialAt = now.plus(interval.delay());
     }
     isOnTrial = false;
-    
+
     boolean isLoss = end != AttemptEnd.WORK_FAILED;
     if (isLoss && now.isBefore(lostAt.plus(ONE_CRASH))) {
       return;

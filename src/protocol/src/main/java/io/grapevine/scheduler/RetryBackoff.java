@@ -68,7 +68,7 @@ final class RetryBackoff {
 
   /** The work failed at a worker. */
   void failed(PeerId worker, Failure failure, Instant now, Duration timeLeft) {
-    if (failure.schema() != null) {
+    if (failure.schema() != null || failure.code() == FailureCode.PAYLOAD_UNREADABLE) {
       declined(worker, now, timeLeft);
       return;
     }

@@ -134,7 +134,9 @@ record WaitReasons(Dispatcher dispatcher, JobQueue queue) {
           registry(job).present(job, now).anyMatch(one -> one.isAllowed(job))
               ? Cause.TOO_LARGE
               : Cause.NO_WORKER;
-    } else if (trusted.size() < allowed.size() && free.isEmpty() && busy.stream().noneMatch(one -> isAtWork(one, now))) {
+    } else if (trusted.size() < allowed.size()
+        && free.isEmpty()
+        && busy.stream().noneMatch(one -> isAtWork(one, now))) {
       cause = Cause.QUARANTINE;
     } else if (busy.isEmpty()) {
       cause = Cause.TURN;

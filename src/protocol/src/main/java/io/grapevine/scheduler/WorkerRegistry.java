@@ -14,7 +14,6 @@ import java.util.Iterator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -66,10 +65,10 @@ final class WorkerRegistry {
   }
 
   QuarantinePolicy quarantine() {
- return quarantine;
-}
+    return quarantine;
+  }
 
-Throttle throttle() {
+  Throttle throttle() {
     return throttle;
   }
 

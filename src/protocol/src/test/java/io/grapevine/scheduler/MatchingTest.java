@@ -185,8 +185,8 @@ class MatchingTest {
     worker(1, 1, Duration.ofSeconds(1));
     worker(2, 2, Duration.ofSeconds(9));
     award(2);
- registry.worker(peer(2)).occupied(now);
- fail(1, 2);
+    registry.worker(peer(2)).occupied(now);
+    fail(1, 2);
     assertThat(choose(99)).contains(1);
     fail(1, 1);
     assertThat(choose(99)).contains(2);

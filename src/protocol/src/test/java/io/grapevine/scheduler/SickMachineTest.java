@@ -86,7 +86,7 @@ class SickMachineTest {
     JobFixture job =
         job(options().delivery(delivery).attemptTimeout(Duration.ofSeconds(2))).award(1);
     for (int round = 0; round < 100; round++) {
-      job.confirmed(1).send(new AttemptEvent.ResultAnnounced(job.attempt(1), false, false));
+      job.confirmed(1).send(new AttemptEvent.ResultAnnounced(job.attempt(1), false));
       job = round == 50 ? job.restarted(HOUR) : job.whenDue();
       assertThat(job.lines()).endsWith("dial #1 worker 1");
       assertThat(job.wantsSlot()).isFalse();
@@ -96,7 +96,7 @@ class SickMachineTest {
         .containsExactly(Contact.RESULT_WAITING);
 
     job.confirmed(1).during(Duration.ofSeconds(9));
-    job.send(new AttemptEvent.ResultAnnounced(job.attempt(1), true, false));
+    job.send(new AttemptEvent.ResultAnnounced(job.attempt(1), true));
     job.during(Duration.ofSeconds(9)).result(1, 1);
 
     assertThat(job.story())

@@ -11,6 +11,7 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Receipt;
+import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
@@ -18,6 +19,8 @@ import java.util.HashSet;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class StalledTreesTest {
   private final SchedulerFixture fixture = new SchedulerFixture();
@@ -43,8 +46,18 @@ class StalledTreesTest {
     lacksRoom(3);
 
     assertThat(fixture.outcome(2).orElseThrow().status()).isEqualTo(JobStatus.FAILED);
-    assertThat(fixture.store.get(job(2))).asString().contains(StalledTrees.NO_ROOM.detail());
+    assertThat(fixture.store.get(job(2))).asString().contains(StalledTrees.NO_SPACE.detail());
     assertThat(fixture.outcome(3)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"OLDER_SPLIT_JOB", "RETAINED_RESULTS"})
+  void waitThatEndsByItselfFailsNoTreeAndBeginsTheTenMinutesAnew(Cause cause) {
+    fixture.news(new AttemptEvent.TreeLacksSpace(new AttemptId(job(2), 1), cause));
+    lacksRoom(1);
+
+    assertThat(fixture.outcome(1)).isEmpty();
+    assertThat(fixture.outcome(2)).isEmpty();
   }
 
   @Test
@@ -76,7 +89,7 @@ class StalledTreesTest {
         .get()
         .returns(JobStatus.FAILED, Outcome::status)
         .asString()
-        .contains(StalledTrees.NO_ROOM.detail());
+        .contains(StalledTrees.NO_SPACE.detail());
   }
 
   /** Runs a child with a single attempt on a peer that is its own only worker. */
@@ -92,7 +105,7 @@ class StalledTreesTest {
       for (AttemptId attempt : alone.started) {
         if (dropped.add(attempt)) {
           alone.free(attempt);
-          alone.news(new AttemptEvent.ResultAnnounced(attempt, false, true));
+          alone.news(new AttemptEvent.TreeLacksSpace(attempt, Cause.DISK_FULL));
         }
       }
     }
@@ -100,6 +113,6 @@ class StalledTreesTest {
   }
 
   private void lacksRoom(int number) {
-    fixture.news(new AttemptEvent.ResultAnnounced(new AttemptId(job(number), 1), false, true));
+    fixture.news(new AttemptEvent.TreeLacksSpace(new AttemptId(job(number), 1), Cause.DISK_FULL));
   }
 }

@@ -125,7 +125,8 @@ final class ParentStep {
       long bytes,
       int place,
       String type,
-      @Nullable String codeVersion) {}
+      @Nullable String codeVersion,
+      boolean isOutOfSpace) {}
 
   /** The parent's row has changed since it was read, so the step has to begin anew. */
   static final class OvertakenException extends RuntimeException {}
@@ -221,7 +222,7 @@ final class ParentStep {
   private void takeStep(boolean isStalled) throws IOException {
     try {
       if (isStalled) {
-        state.askedToStop(StalledTrees.NO_ROOM, isRetry(), true);
+        state.askedToStop(StalledTrees.NO_SPACE, isRetry(), true);
       }
       advance();
     } catch (RefusedException refused) {
@@ -564,7 +565,8 @@ final class ParentStep {
                 it.getLong("content_size"),
                 it.getInt("place"),
                 it.getString("type"),
-                it.getString("code_version"));
+                it.getString("code_version"),
+                it.getInt("out_of_space") == 1);
     for (Uncounted child :
         context.call(
             batch ->
@@ -582,6 +584,10 @@ final class ParentStep {
                     .with("place", child.place())
                     .with("ended", sequence));
           });
+      // Its siblings would only wait for the same space, and hold up the next tree meanwhile.
+      if (child.isOutOfSpace() && !spec.isBatch()) {
+        state.askedToStop(StalledTrees.NO_SPACE, isRetry(), false);
+      }
     }
   }
 

@@ -4,8 +4,8 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.coordination.machine.DiskFullException;
-import io.grapevine.job.Failure;
 import io.grapevine.job.JobId;
+import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.scheduler.StalledTrees;
 import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.Write;
@@ -100,7 +100,8 @@ final class ParentWatch implements AutoCloseable {
     } catch (ParentStep.OvertakenException _) {
       delay = STEP_DELAY;
     } catch (IOException | RuntimeException failure) {
-      if (isDiskFull(failure)) {
+      Cause obstacle = obstacle(parent, failure);
+      if (obstacle == Cause.DISK_FULL) {
         withoutRoom.put(parent, stalledAt);
       }
       if (failing.add(parent) && !task.isClosed()) {
@@ -115,7 +116,7 @@ final class ParentWatch implements AutoCloseable {
                       .trees()
                       .sql("block_parent")
                       .with("wake_at", again)
-                      .with("obstacle", obstacle(failure))
+                      .with("obstacle", obstacle)
                       .with("job", parent));
       var _ = context.database().writer().submit(block);
     } finally {
@@ -128,21 +129,17 @@ final class ParentWatch implements AutoCloseable {
     }
   }
 
-  /** Clients read this, so it leaves the details of the store to the log. */
-  private static String obstacle(Exception failure) {
-    if (isDiskFull(failure)) {
-      return "The disk of the requester "
-          + Failure.NO_ROOM
-          + " its children or their results. Free some"
-          + " space, or cancel the job.";
+  private Cause obstacle(JobId parent, Exception failure) {
+    if (isCausedBy(DiskFullException.class, failure)) {
+      return context.tables().order.stepRanOutOfSpace(parent);
     }
-    return "The requester cannot store its children or their results, and keeps trying. Its log"
-        + " says why.";
+    return context.tables().files.areInBucket() && isCausedBy(IOException.class, failure)
+        ? Cause.BUCKET
+        : Cause.STORE;
   }
 
-  private static boolean isDiskFull(@Nullable Throwable failure) {
-    return failure instanceof DiskFullException
-        || (failure != null && isDiskFull(failure.getCause()));
+  private static boolean isCausedBy(Class<?> type, @Nullable Throwable failure) {
+    return failure != null && (type.isInstance(failure) || isCausedBy(type, failure.getCause()));
   }
 
   @Override

@@ -229,7 +229,7 @@ final class Promotion {
       if (job.outcome() != JobStatus.SUCCEEDED && link.needsSuccess()) {
         cancellations.add(
             tables
-                .sql("cancel_job")
+                .sql("cancel_successor")
                 .with("id", link.job())
                 .with(
                     "reason",

@@ -243,6 +243,11 @@ final class SqlJobFiles implements JobFiles {
   }
 
   @Override
+  public boolean areInBucket() {
+    return blobs.place() == BlobStore.Place.BUCKET;
+  }
+
+  @Override
   public Optional<Outage> outage() {
     return blobs.outage();
   }

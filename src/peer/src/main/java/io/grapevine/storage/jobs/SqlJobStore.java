@@ -17,6 +17,7 @@ import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.TreeOrder;
 import io.grapevine.coordination.machine.DiskRoom;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Content;
@@ -36,6 +37,7 @@ import io.grapevine.storage.jobs.JobTables.NewJob;
 import io.grapevine.storage.jobs.UnfinishedJob.Change;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.GroupWriter;
+import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.StoreException;
 import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;
@@ -603,6 +605,17 @@ public final class SqlJobStore implements JobStore {
   @Override
   public Optional<JobId> retriedBy(JobId id) {
     return read(() -> tables.retriedBy(id));
+  }
+
+  @Override
+  public boolean isCancelledByPredecessor(JobId id) {
+    Sql marked = tables.sql("cancelled_by_predecessor").with("id", id);
+    return !read(database.query(marked, JobTables::id)::list).isEmpty();
+  }
+
+  @Override
+  public TreeOrder treeOrder() {
+    return tables.order;
   }
 
   @Override

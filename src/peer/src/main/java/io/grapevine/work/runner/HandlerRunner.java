@@ -58,6 +58,12 @@ public final class HandlerRunner implements JobRunner {
       Failure.transientFailure(FailureCode.WORKER_STOPPING, "The owner has paused this machine.");
 
   /** This code hands the job back, which costs it no attempt. */
+  private static final Failure AWAITS_SPACE =
+      Failure.transientFailure(
+          FailureCode.DEFERRED_FOR_SPACE,
+          "the disk of this peer has no space for further results, until finished jobs are"
+              + " released, deleted or an hour old");
+
   private static final Failure RAN_OUT =
       Failure.transientFailure(
           FailureCode.WORKER_STOPPING,
@@ -132,9 +138,14 @@ public final class HandlerRunner implements JobRunner {
     return room() < 0 ? Optional.of("the disk of this worker is full") : Optional.empty();
   }
 
+  @Override
+  public boolean awaitsDiskSpace(WorkType type) {
+    return ownResults.mustWait(type);
+  }
+
   private Optional<String> blockage(WorkType type) {
-    if (ownResults.mustWait(type)) {
-      return Optional.of(Failure.AWAITS_ROOM);
+    if (awaitsDiskSpace(type)) {
+      return Optional.of(AWAITS_SPACE.detail());
     }
     if (stuck.isEmpty()) {
       return Optional.empty();
@@ -285,8 +296,7 @@ public final class HandlerRunner implements JobRunner {
             id,
             run.type(),
             () -> runs.values().stream().filter(it -> it.type().equals(run.type())).count())) {
-      return new RunResult.Failed(
-          Failure.transientFailure(FailureCode.DEFERRED, Failure.AWAITS_ROOM));
+      return new RunResult.Failed(AWAITS_SPACE);
     }
     RunResult ending;
     boolean wasFull;
@@ -300,15 +310,25 @@ public final class HandlerRunner implements JobRunner {
     if (isOwn && ending instanceof RunResult.Completed(Content result, var _)) {
       ownResults.succeeded(run.type(), result);
     }
-    // A program may have deleted its files again, so that only its error tells of the full disk.
+    return isOwn && ending instanceof RunResult.Failed(Failure failure)
+        ? new RunResult.Failed(ownFailure(id, failure, wasFull))
+        : ending;
+  }
+
+  /** Gives a job of this peer more disk space, if it has failed for lack of that. */
+  private Failure ownFailure(JobId job, Failure failure, boolean wasFull) {
+    // A program may have deleted its files again, and then only its words tell of the full disk.
     boolean hasRunOut =
-        isOwn
-            && ending instanceof RunResult.Failed(Failure failure)
-            && failure.retryable()
-            && !failure.code().isLimit()
-            && (wasFull
-                || (failure.detail() + failure.stackTrace()).contains("No space left on device"));
-    return hasRunOut && ownResults.ranOut(id, wasFull) ? new RunResult.Failed(RAN_OUT) : ending;
+        wasFull || (failure.detail() + failure.stackTrace()).contains("No space left on device");
+    if (!hasRunOut || !failure.retryable() || failure.code().isLimit()) {
+      return failure;
+    }
+    if (ownResults.ranOut(job, wasFull)) {
+      return RAN_OUT;
+    }
+    return wasFull && failure.code() == FailureCode.WORK_FAILED
+        ? failure.with(FailureCode.DISK_FULL)
+        : failure;
   }
 
   private WorkResult result(HandlerRun run, WorkHandler handler, RunContext job)

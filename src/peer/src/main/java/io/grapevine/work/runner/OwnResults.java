@@ -1,5 +1,6 @@
 package io.grapevine.work.runner;
 
+import io.grapevine.coordination.machine.DiskQuota;
 import io.grapevine.coordination.machine.DiskRoom;
 import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.coordination.machine.Reclaimer;
@@ -79,7 +80,9 @@ final class OwnResults {
   }
 
   void succeeded(WorkType type, Content result) {
-    if (result.hasBlobs()) {
+    DiskQuota quota = folder.quota();
+    // A result that can never fit must not make the next jobs wait for as much.
+    if (result.hasBlobs() && quota.spaceLeft() + quota.reclaimer().expiringBytes() >= 0) {
       latestSizes.put(type, result.size());
     } else {
       latestSizes.remove(type);

@@ -62,14 +62,18 @@ SELECT job, digest, role FROM ${schema}.file_uses WHERE depends_on ${anyOf :jobs
 -- name: make_use_due
 UPDATE ${schema}.file_uses SET review_at = 0, depends_on = NULL WHERE job = :job AND digest = :digest AND role = :role
 
+-- name: is_released
+-- The parts of a tree that has failed for lack of space count as released, so that the next tree can use that space.
+coalesce(top.released, CASE WHEN top.batch IS NULL AND (used.job <> top.id OR role = 'RESULT') THEN top.out_of_space END)
+
 -- name: uses
 -- Each use with the facts of its tree. The root is looked up, because a retry moves children to another tree.
 -- needed_by is the nearest job that still needs the file, and fresh_since is when its hour began, if it gets one.
 SELECT used.job AS job, digest, role, used.client AS client, since, top.id AS root,
-  top.outcome <> 'SUCCEEDED' AS is_dead, top.released AS released,
+  top.outcome <> 'SUCCEEDED' AS is_dead, ${is_released} AS released,
   own.outcome = 'SUCCEEDED' AND own.parent IS NOT NULL
     AND (role = 'PAYLOAD' OR (above.outcome = 'SUCCEEDED' AND above.batch IS NULL)) AS is_spent,
-  CASE WHEN top.released IS NULL AND (role = 'RESULT' OR top.outcome <> 'SUCCEEDED') THEN top.finished_at END AS fresh_since,
+  CASE WHEN ${is_released} IS NULL AND (role = 'RESULT' OR top.outcome <> 'SUCCEEDED') THEN top.finished_at END AS fresh_since,
   coalesce(
     CASE WHEN own.outcome IS NULL THEN used.job WHEN above.outcome IS NULL THEN own.parent
       WHEN top.outcome IS NULL THEN coalesce(top.id, used.job) END,

@@ -64,9 +64,9 @@ SELECT job FROM ${schema}.children WHERE parent = :parent AND place > :after AND
 
 -- name: uncounted_children
 WITH next AS MATERIALIZED (
-  SELECT id, parent, outcome, content_size, type, code_version FROM ${schema}.jobs
+  SELECT id, parent, outcome, content_size, type, code_version, out_of_space FROM ${schema}.jobs
   WHERE parent = :parent AND counted IS NULL AND outcome IS NOT NULL LIMIT :limit)
-SELECT id, outcome, content_size, type, code_version,
+SELECT id, outcome, content_size, type, code_version, out_of_space,
   (SELECT place FROM ${schema}.children WHERE parent = next.parent AND job = id) AS place
 FROM next ORDER BY place
 
@@ -124,3 +124,31 @@ DELETE FROM ${schema}.children WHERE parent = :parent AND job ${anyOf :jobs}
 
 -- name: delete_fan_out
 DELETE FROM ${schema}.fan_outs WHERE job = :job
+
+-- The order of trees: see the class SqlTreeOrder -----------------------------------------------------------------------
+
+-- name: order_columns
+id, parent, client, type, lane, waits_for, concurrency_key, batch
+
+-- name: oldest_root
+-- The oldest parent of the next type. Repeating it walks the types without reading the other parents.
+SELECT ${order_columns} FROM ${schema}.jobs WHERE waits_for = 'CHILDREN' AND client = :client AND parent IS NULL AND type > :after
+ORDER BY type, id LIMIT 1
+
+-- name: oldest_subtree
+SELECT ${order_columns} FROM ${schema}.jobs WHERE waits_for = 'CHILDREN' AND client = :client AND parent = :parent AND type > :after
+ORDER BY type, id LIMIT 1
+
+-- name: claimed_jobs
+SELECT ${order_columns} FROM ${schema}.jobs WHERE outcome IS NULL AND owner > ''
+
+-- name: next_children
+SELECT ${order_columns} FROM (
+  SELECT job FROM ${schema}.children WHERE parent = :parent AND ended = 0 ORDER BY ended, place LIMIT :limit) head
+CROSS JOIN ${schema}.jobs WHERE id ${equals head.job}
+
+-- name: next_in_lane
+SELECT ${order_columns} FROM ${schema}.jobs WHERE waits_for = 'WORKER' AND lane = :lane ORDER BY due_at, id LIMIT :limit
+
+-- name: root_of
+SELECT ${order_columns} FROM ${schema}.jobs WHERE id = coalesce((SELECT root FROM ${schema}.fan_outs WHERE job = :job), :job)

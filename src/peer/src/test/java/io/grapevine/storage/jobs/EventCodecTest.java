@@ -86,7 +86,11 @@ class EventCodecTest {
     JobOptions options =
         JobSamples.OPTIONS.toBuilder().readers(List.of(new ReaderName("ben"))).build();
     JobSpec shared = new JobSpec(job(7), JobSamples.ECHO, spec().payload(), options, null, "ada");
-    Failure noRoom = Failure.transientFailure(FailureCode.DEFERRED, Failure.AWAITS_ROOM);
+    Failure noRoom =
+        Failure.transientFailure(
+            FailureCode.DEFERRED,
+            "the disk of this peer has no room for further results, until finished jobs are"
+                + " released, deleted or an hour old");
     List<JobEvent> events =
         List.of(
             new JobEvent.Submitted(job(7), START, shared, peer(1)),

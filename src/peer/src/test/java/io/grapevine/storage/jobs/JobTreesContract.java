@@ -33,6 +33,7 @@ import io.grapevine.job.ListTypes;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Priority;
 import io.grapevine.job.ReaderName;
+import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.selection.Comparison;
@@ -66,6 +67,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
@@ -576,7 +578,7 @@ abstract class JobTreesContract {
               throw new UncheckedIOException(new DiskFullException(1, null));
             });
     storageOf(store).startParentWatch(full);
-    await(() -> store.trees().obstacle(retry).orElse("").contains("no room"));
+    await(() -> store.trees().obstacle(retry).equals(Optional.of(Cause.DISK_FULL)));
 
     peer.coordination.cancelAll(List.of(job(retry).spec()), "enough");
 

@@ -42,6 +42,7 @@ import io.grapevine.job.selection.Requirements;
 import io.grapevine.ledger.Payee;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.queue.Lanes;
+import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestSql;
@@ -147,6 +148,31 @@ class ReleasedStoreTest {
       assertThat(store.recall(recorded, id -> spec(order(3), id)).orElseThrow())
           .isEqualTo(new Submission.Repeated(store.find(JobSamples.job(6)).orElseThrow()));
       assertThat(recall(store, order(4))).isEqualTo(new Submission.KeyConflict(JobSamples.job(6)));
+    }
+  }
+
+  @Test
+  void cancellationByAPredecessorIsRecognisedFromItsStoredText() throws SQLException {
+    try (var old = DriverManager.getConnection(url);
+        var link = old.prepareStatement("INSERT INTO job_links VALUES (?, ?)");
+        var cancel = old.prepareStatement("UPDATE jobs SET cancellation = ? WHERE id = ?")) {
+      for (int job : List.of(5, 6)) {
+        link.setBytes(1, Columns.id(JobSamples.job(1)));
+        link.setBytes(2, Columns.id(JobSamples.job(job)));
+        link.executeUpdate();
+        cancel.setString(
+            1,
+            job == 5
+                ? "Too late."
+                : "No.\nThe job was cancelled, because its predecessor 1 ended as FAILED.");
+        cancel.setBytes(2, Columns.id(JobSamples.job(job)));
+        cancel.executeUpdate();
+      }
+    }
+    try (Database database = Database.open(DatabaseConfig.of(url));
+        SqlJobStore store = open(database)) {
+      assertThat(store.isCancelledByPredecessor(JobSamples.job(5))).isFalse();
+      assertThat(store.isCancelledByPredecessor(JobSamples.job(6))).isTrue();
     }
   }
 

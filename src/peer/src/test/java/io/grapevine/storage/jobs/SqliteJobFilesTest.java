@@ -10,6 +10,7 @@ import io.grapevine.coordination.machine.Sweeps;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
+import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Digest;
 import io.grapevine.scheduler.StalledTrees;
@@ -79,13 +80,13 @@ class SqliteJobFilesTest extends JobFilesContract {
       for (Instant time : List.of(start, start.plusSeconds(599))) {
         now.set(time);
         JobTreesContract.await(() -> !parents("wake_at > " + Columns.nanos(time)).isEmpty());
-        assertThat(store.trees().obstacle(tree).orElseThrow()).contains("no room");
+        assertThat(store.trees().obstacle(tree)).contains(Cause.DISK_FULL);
       }
       now.set(start.plusSeconds(610));
       JobTreesContract.await(() -> store.find(tree).orElseThrow().status().isFinal());
     }
 
-    assertThat(ended(tree).failure()).isEqualTo(StalledTrees.NO_ROOM);
+    assertThat(ended(tree).failure()).isEqualTo(StalledTrees.NO_SPACE);
     leaveMebibytesFree(150);
     answer("", file("A"));
     assertResult(retry(tree), "A");

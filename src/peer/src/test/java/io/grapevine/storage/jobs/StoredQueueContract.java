@@ -547,7 +547,7 @@ abstract class StoredQueueContract {
     JobTables tables = new JobTables(SELF, database, InstantSource.system(), Payee::machine);
     var lane =
         new LaneClaim(
-            tables, (SqlQueues) storageOf(store).queues(), claim, LaneCursors.Place.START);
+            tables, (SqlQueues) storageOf(store).queues(), claim, LaneCursors.Place.START, null);
     return database.writer().call(batch -> lane.run(batch, begin)).join();
   }
 

@@ -6,13 +6,15 @@ import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.StoredQueue.Wait;
+import io.grapevine.coordination.TreeOrder;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Contact;
-import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WaitReason;
+import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.rest.model.JobView;
@@ -73,16 +75,24 @@ final class JobViews {
       Wait wait = store.queue().waitOf(job.id()).orElse(null);
       if (wait == null) {
         return new Circumstances(
-            "It is due, and about to get a worker.", job.refusals(), null, null);
+            new WaitText.Wait(Cause.SLOT, "It is due, and about to get a worker."),
+            job.refusals(),
+            null,
+            null);
       }
       Instant nextAttemptAt = job.attempts().isEmpty() ? null : wait.dueAt();
       return new Circumstances(WaitText.of(job, wait), job.refusals(), nextAttemptAt, null);
     }
     if (isResultWaiting(job)) {
-      String reason =
+      WaitText.Wait reason =
           store.files().outage().isPresent()
-              ? WaitText.BUCKET
-              : job.openAttempt().flatMap(it -> WaitText.of(it, names)).orElse(null);
+              ? WaitText.of(Cause.BUCKET)
+              : store
+                  .treeOrder()
+                  .waitOf(job.spec())
+                  .map(WaitText::of)
+                  .or(() -> job.openAttempt().flatMap(it -> WaitText.of(it, names)))
+                  .orElse(null);
       return new Circumstances(reason, job.refusals(), null, null);
     }
     JobId retriedBy = job.status().isDead() ? store.retriedBy(job.id()).orElse(null) : null;
@@ -103,10 +113,21 @@ final class JobViews {
         .isPresent();
   }
 
-  private static boolean isDeferredForRoom(Job job) {
-    return job.outcome() == null
-        && !job.attempts().isEmpty()
-        && job.attempts().getLast().detail().contains(Failure.AWAITS_ROOM);
+  /** Whether a job in the queue waits for disk space, or for a payload that cannot be read. */
+  private Optional<WaitText.Wait> waitForStorage(Job job) {
+    Optional<TreeOrder.Wait> inOrder = store.treeOrder().waitOf(job.spec());
+    if (inOrder.isPresent() || job.attempts().isEmpty()) {
+      return inOrder.map(WaitText::of);
+    }
+    Job.Attempt last = job.attempts().getLast();
+    if (last.hasEndedWith(FailureCode.PAYLOAD_UNREADABLE)) {
+      return Optional.of(WaitText.of(store.files().areInBucket() ? Cause.BUCKET : Cause.STORE));
+    }
+    if (last.hasEndedWith(FailureCode.DEFERRED_FOR_SPACE)) {
+      return Optional.of(
+          WaitText.of(last.mayHaveStarted() ? Cause.DISK_FULL : Cause.RETAINED_RESULTS));
+    }
+    return Optional.empty();
   }
 
   /** Like {@link #stored}, but asks the scheduler why the job waits if it is in the queue. */
@@ -114,11 +135,11 @@ final class JobViews {
     // A batch or a retry has its list before it counts as a parent.
     boolean mayHaveList =
         job.isParent() || job.spec().isBatch() || job.spec().options().retryOf() != null;
-    Optional<String> obstacle =
+    Optional<Cause> obstacle =
         mayHaveList && job.outcome() == null ? store.trees().obstacle(job.id()) : Optional.empty();
     if (obstacle.isPresent()) {
       return new Circumstances(
-          obstacle.get(), List.of(), null, null, stored(job).children(), null, null);
+          WaitText.of(obstacle.get()), List.of(), null, null, stored(job).children(), null, null);
     }
     if (job.isParent() && job.outcome() == null) {
       // A parent waits for whatever its next child waits for, unless other children are working.
@@ -139,11 +160,11 @@ final class JobViews {
           null,
           null);
     }
-    if (isDeferredForRoom(job)) {
-      return new Circumstances(
-          "It waits because " + Failure.AWAITS_ROOM + ".", job.refusals(), null, null);
-    }
     boolean mayWait = job.status() == JobStatus.QUEUED || job.status() == JobStatus.SOLICITING;
+    Optional<WaitText.Wait> forStorage = mayWait ? waitForStorage(job) : Optional.empty();
+    if (forStorage.isPresent()) {
+      return new Circumstances(forStorage.get(), job.refusals(), null, null);
+    }
     return (mayWait ? service.waitReason(job.id()) : Optional.<WaitReason>empty())
         .map(
             reason ->

@@ -20,6 +20,7 @@ import io.grapevine.job.Outcome;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
+import io.grapevine.job.WaitReason;
 import io.grapevine.job.selection.Load;
 import io.grapevine.job.selection.ScoredBid;
 import io.grapevine.ledger.LedgerEntry;
@@ -54,6 +55,7 @@ public record JobView(
     @JsonUnwrapped @JsonIgnoreProperties({"type", "payload"}) JobSubmission options,
     @Nullable String queuedFor,
     @Nullable String waitsFor,
+    WaitReason.@Nullable Cause waitCause,
     boolean retrying,
     @Nullable String error,
     @Nullable Instant nextAttemptAt,
@@ -80,12 +82,12 @@ public record JobView(
   /**
    * The facts about a job that cannot be derived from its history.
    *
-   * @param waitsFor a sentence that says what the job waits for, or null if it does not wait
+   * @param waitsFor what the job waits for, or null if it does not wait
    * @param refusals the refusals of the workers that do not take the job, or did not
    * @param nextAttemptAt the end of a backoff
    */
   public record Circumstances(
-      @Nullable String waitsFor,
+      WaitText.@Nullable Wait waitsFor,
       List<Refusal> refusals,
       @Nullable Instant nextAttemptAt,
       @Nullable JobId retriedBy,
@@ -94,7 +96,7 @@ public record JobView(
       @Nullable FailedPart failedPart) {
     /** For a job that is no parent. */
     public Circumstances(
-        @Nullable String waitsFor,
+        WaitText.@Nullable Wait waitsFor,
         List<Refusal> refusals,
         @Nullable Instant nextAttemptAt,
         @Nullable JobId retriedBy) {
@@ -145,6 +147,9 @@ public record JobView(
       PeerNames names) {
     JobSpec spec = job.spec();
     Outcome outcome = job.outcome();
+    Optional<WaitText.Wait> wait =
+        Optional.ofNullable(now.waitsFor())
+            .or(() -> job.openAttempt().flatMap(it -> WaitText.of(it, names)));
     return new JobView(
         spec.id().value(),
         spec.type().name(),
@@ -160,9 +165,8 @@ public record JobView(
         Views.workerName(names, job.worker()),
         JobSubmission.of(spec.type(), null, spec.options()),
         Views.text(waited(job)),
-        Optional.ofNullable(now.waitsFor())
-            .or(() -> job.openAttempt().flatMap(it -> WaitText.of(it, names)))
-            .orElse(null),
+        wait.map(WaitText.Wait::text).orElse(null),
+        wait.map(WaitText.Wait::cause).orElse(null),
         job.isRetrying(),
         job.error().orElse(null),
         now.nextAttemptAt(),
@@ -199,6 +203,7 @@ public record JobView(
         Views.text(outcome.worker()),
         Views.name(names, outcome.worker()),
         JobSubmission.of(outcome.type(), null, null),
+        null,
         null,
         null,
         false,

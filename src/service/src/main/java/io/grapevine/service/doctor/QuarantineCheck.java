@@ -26,7 +26,7 @@ record QuarantineCheck(CoordinationService service, PeerNames names) implements 
                     "%s is in quarantine, because it keeps failing jobs that another machine has done well. It gets only a rare trial job."
                         .formatted(names.label(it.worker())),
                     "See its last error with grapevine workers, and repair it. One successful trial"
- + " ends the quarantine."))
+                        + " ends the quarantine."))
         .toList();
   }
 }

@@ -8,6 +8,8 @@ import static org.awaitility.Awaitility.await;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Contact;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.LogPiece;
@@ -70,7 +72,7 @@ class AttemptViewsTest extends RestTest {
   @CsvSource({
     "SILENT, has been silent since 2026-03-01T11:59:00Z, 2026-03-01T11:59:00Z",
     "LOST, was lost, 2026-03-01T11:59:00Z",
-    "RESULT_WAITING, has no room, ''"
+    "RESULT_WAITING, has no space, ''"
   })
   void lapseOfContactReplacesTheProgressUntilTheWorkerIsHeard(
       Contact contact, String text, String since) throws Exception {
@@ -91,6 +93,23 @@ class AttemptViewsTest extends RestTest {
     assertThat(json(get(path(job)))).isEqualTo(before);
     assertThat(json(get(path(job) + "/events")).findValuesAsString("contact"))
         .containsExactly(contact.name(), "HEARD");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "DEFERRED_FOR_SPACE, NOT_BEGUN, RETAINED_RESULTS",
+    "DEFERRED_FOR_SPACE, HANDED_BACK, DISK_FULL",
+    "PAYLOAD_UNREADABLE, NOT_BEGUN, STORE"
+  })
+  void waitCauseFollowsFromTheCodeOfTheLastAttemptWhateverItsText(
+      FailureCode code, AttemptEnd end, String cause) throws Exception {
+    Job job = started();
+    Failure failure = Failure.transientFailure(code, "any text");
+    service.happens(
+        new JobEvent.AttemptEnded(
+            job.id(), NOW, new AttemptId(job.id(), 1), end, "any text", failure, null));
+
+    assertThat(json(get(path(job))).path("waitCause").asString()).isEqualTo(cause);
   }
 
   /** Returns as soon as the response has begun. */

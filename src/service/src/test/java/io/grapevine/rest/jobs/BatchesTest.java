@@ -290,13 +290,16 @@ class BatchesTest extends RestTest {
     service.givenTrees(
         new StubJobTrees() {
           @Override
-          public Optional<String> obstacle(JobId parent) {
-            return Optional.of("The disk is full.");
+          public Optional<WaitReason.Cause> obstacle(JobId parent) {
+            return Optional.of(WaitReason.Cause.DISK_FULL);
           }
         });
 
-    assertThat(json(get("/api/v1/jobs/" + ID)).path("waitsFor").asString(""))
-        .isEqualTo("The disk is full.");
+    JsonNode parent = json(get("/api/v1/jobs/" + ID));
+    assertThat(parent.path("waitCause").asString("")).isEqualTo("DISK_FULL");
+    assertThat(parent.path("waitsFor").asString(""))
+        .contains("Free some space")
+        .doesNotContain("release");
   }
 
   @Test

@@ -69,6 +69,7 @@ class GetJobTest extends RestTest {
             "payloadFrom",
             "queuedFor",
             "waitsFor",
+            "waitCause",
             "retrying",
             "error",
             "nextAttemptAt",
@@ -129,7 +130,9 @@ class GetJobTest extends RestTest {
   private String waitsFor(WaitReason reason) throws Exception {
     Job job = service.given("echo", "1", Map.of());
     service.waits(job.id(), reason);
-    return json(get("/api/v1/jobs/" + job.id())).path("waitsFor").asString("");
+    JsonNode body = json(get("/api/v1/jobs/" + job.id()));
+    assertThat(body.path("waitCause").asString("")).isEqualTo(reason.cause().name());
+    return body.path("waitsFor").asString("");
   }
 
   @Test

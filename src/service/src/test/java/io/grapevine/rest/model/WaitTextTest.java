@@ -85,7 +85,7 @@ class WaitTextTest {
 
   @Test
   void fullDiskComesWithAdvice() {
-    assertThat(busy(Cause.DISK_FULL, 1)).contains("is full", "Free some space");
+    assertThat(busy(Cause.DISK_FULL, 1)).contains("too little space", "Free some space");
   }
 
   private static WaitReason refused(Cause cause, RefusalReason reason) {

@@ -1,0 +1,378 @@
+package io.grapevine.storage.jobs;
+
+import static java.util.Objects.requireNonNullElse;
+
+import io.grapevine.coordination.StoredQueue.Reason;
+import io.grapevine.coordination.TreeOrder;
+import io.grapevine.coordination.machine.DiskQuota;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.WaitReason.Cause;
+import io.grapevine.limits.BoundedMap;
+import io.grapevine.limits.Comparables;
+import io.grapevine.storage.sql.BlobStore;
+import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.Sql;
+import io.grapevine.storage.sql.Statements;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.function.SingletonSupplier;
+
+/**
+ * Finishes old trees before new ones when the store's folder is short of space.
+ *
+ * <p>When only a quarter of the space for files is left, only each client's oldest split job of
+ * each type continues, and within it the oldest part that splits. These are the <em>leaders</em>.
+ * The jobs of other trees are not claimed, and their results are not admitted. Only a leader can
+ * fail for lack of space. This is depth-first order, which bounds the space that is in use, as in
+ * Cilk (Blumofe and Leiserson, 1999).
+ *
+ * <p>For example, thirty videos take 40 GB of 100 GB, and each needs 15 GB more until its parts are
+ * joined. Splitting them all would fill the disk before any could finish. Instead, the splitting
+ * stops when 25 GB are left, which is enough for the oldest video. Its end frees space for the
+ * next.
+ *
+ * <p>The leaders follow from the rows of the jobs, so nothing is stored, and no query runs while
+ * space is plentiful. Safe for use by many threads.
+ */
+final class SqlTreeOrder implements TreeOrder {
+  /** How many of a leader's children, and of the jobs in a lane, are considered at a time. */
+  private static final int WINDOW = 1_000;
+
+  /** A client can make up any number of types, so only this many of its leaders continue. */
+  private static final int MAX_LEADERS = 100;
+
+  private static final int MAX_REMEMBERED = 10_000;
+
+  private final Database database;
+  private final SqlJobFiles files;
+  private final Statements sql;
+
+  /** The types of which a job has split. Their jobs count as split jobs before they have run. */
+  private final Set<String> splittingTypes = Collections.newSetFromMap(boundedMap());
+
+  /**
+   * For each client, the bytes of its latest split, or of a larger result that was refused since.
+   * Its other trees start only if that much fits too, or they would run just to be refused.
+   */
+  private final Map<String, Long> margins = boundedMap();
+
+  /** Why each job of a leader has last found no space. */
+  private final Map<JobId, Cause> causes = boundedMap();
+
+  private record Row(
+      JobId id,
+      @Nullable JobId parent,
+      String client,
+      String type,
+      long lane,
+      @Nullable Reason waitsFor,
+      @Nullable String key,
+      boolean isBatch) {
+    static Row of(ResultSet row, int number) throws SQLException {
+      String waitsFor = row.getString("waits_for");
+      return new Row(
+          Columns.job(row, "id"),
+          row.getBytes("parent") == null ? null : Columns.job(row, "parent"),
+          row.getString("client"),
+          row.getString("type"),
+          row.getLong("lane"),
+          waitsFor == null ? null : Reason.valueOf(waitsFor),
+          row.getString("concurrency_key"),
+          row.getBytes("batch") != null);
+    }
+  }
+
+  /** The split jobs of one client among which one leads: the roots of a type, or siblings. */
+  private record Group(@Nullable JobId parent, String type) {}
+
+  SqlTreeOrder(Database database, SqlJobFiles files) {
+    this.database = database;
+    this.files = files;
+    this.sql = database.statements(SqlJobTrees.class, "trees.sql");
+  }
+
+  private static <K, V> Map<K, V> boundedMap() {
+    return Collections.synchronizedMap(new BoundedMap<>(MAX_REMEMBERED));
+  }
+
+  // Space
+
+  private boolean isInFolder() {
+    return database.blobs().place() == BlobStore.Place.FOLDER;
+  }
+
+  private DiskQuota quota() {
+    return database.folder().quota();
+  }
+
+  /** A quarter of the space for files, which is what is left plus what cannot be evicted. */
+  private long quarter(long left) {
+    return (left + files.neededBytes()) / 4;
+  }
+
+  private boolean isShort(String client, Supplier<Long> left) {
+    return isInFolder() && left.get() - margins.getOrDefault(client, 0L) < quarter(left.get());
+  }
+
+  // Results
+
+  @Override
+  public void splits(JobSpec job, long bytes) {
+    splittingTypes.add(job.type().name());
+    if (job.parent() == null) {
+      margins.put(job.client(), bytes);
+    }
+  }
+
+  @Override
+  public boolean isOfTree(JobSpec job) {
+    return job.parent() != null || splittingTypes.contains(job.type().name());
+  }
+
+  @Override
+  public boolean admits(JobSpec job, boolean isList, long bytes) {
+    if (!isInFolder()) {
+      return true;
+    }
+    long left = quota().spaceLeft();
+    if (left < quarter(left + bytes) && !leads(job, isList)) {
+      return false;
+    }
+    causes.remove(job.id());
+    // Otherwise the space for files would seem to shrink until the next count.
+    files.charge(job.client(), bytes);
+    return true;
+  }
+
+  @Override
+  public Cause refused(JobSpec job, boolean isList, long bytes) {
+    return isInFolder() ? lacksSpace(job, isList, bytes, -quota().spaceLeft()) : Cause.DISK_FULL;
+  }
+
+  @Override
+  public Cause ranOutOfSpace(JobSpec job) {
+    if (!isInFolder()) {
+      return Cause.DISK_FULL;
+    }
+    // The size of an unfinished run is unknown, so it gets the quarter that is kept for a leader.
+    long left = quota().spaceLeft();
+    boolean isList = splittingTypes.contains(job.type().name());
+    return lacksSpace(job, isList, left, quarter(left) - left);
+  }
+
+  /** Like {@link #ranOutOfSpace}, for a parent that cannot store its children or their results. */
+  Cause stepRanOutOfSpace(JobId parent) {
+    Optional<Row> root = isInFolder() ? rootOf(parent) : Optional.empty();
+    if (root.isEmpty()) {
+      return Cause.DISK_FULL;
+    }
+    long left = quota().spaceLeft();
+    return snapshot().leadersOf(root.get().client()).contains(parent)
+        ? causeOfLeader(quarter(left) - left)
+        : Cause.OLDER_SPLIT_JOB;
+  }
+
+  private Cause lacksSpace(JobSpec job, boolean isList, long bytes, long lacking) {
+    margins.merge(job.client(), bytes, Math::max);
+    if (!leads(job, isList)) {
+      return Cause.OLDER_SPLIT_JOB;
+    }
+    Cause cause = causeOfLeader(lacking);
+    causes.put(job.id(), cause);
+    return cause;
+  }
+
+  private Cause causeOfLeader(long lacking) {
+    return lacking > 0 && lacking <= quota().reclaimer().expiringBytes()
+        ? Cause.RETAINED_RESULTS
+        : Cause.DISK_FULL;
+  }
+
+  private boolean leads(JobSpec job, boolean isList) {
+    Leaders leaders = snapshot().leadersOf(job.client());
+    return isList ? leaders.contains(job.id()) : leaders.needs(job.parent(), keyOf(job));
+  }
+
+  private static @Nullable String keyOf(JobSpec job) {
+    return JobTables.concurrencyKey(job);
+  }
+
+  @Override
+  public Optional<Wait> waitOf(JobSpec job) {
+    if (isOfTree(job) && isShort(job.client(), SingletonSupplier.of(quota()::spaceLeft))) {
+      Leaders leaders = snapshot().leadersOf(job.client());
+      if (!leaders.contains(job.id())
+          && !leaders.allowsStart(job.parent(), job.type().name(), keyOf(job))) {
+        JobId older =
+            rootOf(requireNonNullElse(job.parent(), job.id()))
+                .filter(root -> !leaders.contains(root.id()))
+                .map(root -> leaders.byGroup.get(new Group(null, root.type())))
+                .orElse(null);
+        return Optional.of(new Wait(Cause.OLDER_SPLIT_JOB, older));
+      }
+    }
+    return Optional.ofNullable(causes.get(job.id())).map(cause -> new Wait(cause, null));
+  }
+
+  private Optional<Row> rootOf(JobId job) {
+    return query(sql.get("root_of").with("job", job)).stream().findFirst();
+  }
+
+  private List<Row> query(Sql query) {
+    return files.query(query, Row::of);
+  }
+
+  // Starts
+
+  /** A view for one pass over some lanes. It reads nothing until it is asked. */
+  Snapshot snapshot() {
+    return new Snapshot();
+  }
+
+  /** The space and the leaders at one moment. For one thread only. */
+  final class Snapshot {
+    private final Supplier<Long> left = SingletonSupplier.of(quota()::spaceLeft);
+    private final Map<String, Leaders> leaders = new HashMap<>();
+    private final Supplier<Map<String, List<Row>>> claimed =
+        SingletonSupplier.of(
+            () ->
+                query(sql.get("claimed_jobs")).stream()
+                    .filter(it -> splittingTypes.contains(it.type()))
+                    .collect(Collectors.groupingBy(Row::client)));
+
+    private Leaders leadersOf(String client) {
+      return leaders.computeIfAbsent(
+          client, _ -> new Leaders(client, claimed.get().getOrDefault(client, List.of())));
+    }
+
+    /**
+     * Chooses the jobs of a lane that may start. A chosen job that splits counts as a leader for
+     * the rest of this pass, so ask for the oldest lane first.
+     *
+     * @param sample any job of the lane
+     * @return empty if all jobs of the lane may start
+     */
+    Optional<List<JobId>> choose(long lane, JobSpec sample) {
+      if (!isShort(sample.client(), left)) {
+        return Optional.empty();
+      }
+      Leaders own = leadersOf(sample.client());
+      if (own.byGroup.isEmpty() && !splittingTypes.contains(sample.type().name())) {
+        return Optional.empty();
+      }
+      List<Row> next = query(sql.get("next_in_lane").with("lane", lane).with("limit", WINDOW));
+      List<JobId> chosen = new ArrayList<>();
+      // A leader's children may be far behind those of other trees.
+      for (Row job : Stream.concat(own.children.get().stream(), next.stream()).toList()) {
+        if (job.lane() == lane
+            && job.waitsFor() == Reason.WORKER
+            && own.allowsStart(job.parent(), job.type(), job.key())) {
+          chosen.add(job.id());
+          if (splittingTypes.contains(job.type())) {
+            own.add(new Group(job.parent(), job.type()), job.id());
+          }
+        }
+      }
+      return Optional.of(chosen);
+    }
+  }
+
+  /** One client's leaders. Each is the oldest job of its group that runs or has children. */
+  private final class Leaders {
+    private final Map<Group, JobId> byGroup = new HashMap<>();
+    private final Set<JobId> ids = new HashSet<>();
+
+    /** The first unfinished children of each leader. */
+    private final Supplier<List<Row>> children = SingletonSupplier.of(this::readChildren);
+
+    private final Supplier<Set<String>> awaitedKeys =
+        SingletonSupplier.of(
+            () ->
+                children.get().stream()
+                    .filter(it -> it.waitsFor() == Reason.KEY)
+                    .map(Row::key)
+                    .collect(Collectors.toSet()));
+
+    /**
+     * @param running the client's claimed jobs of types that split
+     */
+    Leaders(String client, List<Row> running) {
+      addBelow(null, client, running);
+    }
+
+    private void addBelow(@Nullable JobId parent, String client, List<Row> running) {
+      Sql oldest =
+          parent == null
+              ? sql.get("oldest_root")
+              : sql.get("oldest_subtree").with("parent", parent);
+      Map<String, JobId> byType = new TreeMap<>();
+      for (String after = ""; byType.size() < MAX_LEADERS; ) {
+        List<Row> next = query(oldest.with("client", client).with("after", after));
+        if (next.isEmpty()) {
+          break;
+        }
+        Row first = next.getFirst();
+        after = first.type();
+        byType.put(after, first.id());
+        if (!first.isBatch()) {
+          splittingTypes.add(after); // It may have split before this peer's start.
+        }
+      }
+      running.stream()
+          .filter(it -> Objects.equals(it.parent(), parent))
+          .forEach(it -> byType.merge(it.type(), it.id(), Comparables::min));
+      byType.forEach(
+          (type, id) -> {
+            if (ids.size() < MAX_LEADERS) {
+              add(new Group(parent, type), id);
+              addBelow(id, client, running);
+            }
+          });
+    }
+
+    private List<Row> readChildren() {
+      return ids.stream()
+          .map(id -> sql.get("next_children").with("parent", id).with("limit", WINDOW))
+          .flatMap(next -> query(next).stream())
+          .toList();
+    }
+
+    void add(Group group, JobId leader) {
+      byGroup.put(group, leader);
+      ids.add(leader);
+    }
+
+    boolean contains(JobId job) {
+      return ids.contains(job);
+    }
+
+    /**
+     * Whether a leader waits for a child with this parent and concurrency key. That includes the
+     * holder of a key that its own children need, or the two trees would deadlock.
+     */
+    boolean needs(@Nullable JobId parent, @Nullable String key) {
+      return ids.contains(parent) || (key != null && awaitedKeys.get().contains(key));
+    }
+
+    boolean allowsStart(@Nullable JobId parent, String type, @Nullable String key) {
+      return (parent == null || needs(parent, key))
+          && !(splittingTypes.contains(type) && byGroup.containsKey(new Group(parent, type)));
+    }
+  }
+}

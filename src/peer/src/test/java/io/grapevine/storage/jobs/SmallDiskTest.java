@@ -1,0 +1,203 @@
+package io.grapevine.storage.jobs;
+
+import static io.grapevine.storage.jobs.SmallDiskWorld.OTHER_SPLIT;
+import static io.grapevine.storage.jobs.SmallDiskWorld.SPACE;
+import static io.grapevine.storage.jobs.SmallDiskWorld.SPLIT;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.coordination.TreeOrder;
+import io.grapevine.job.Concurrency;
+import io.grapevine.job.Content;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobStatus;
+import io.grapevine.job.Outcome;
+import io.grapevine.job.WaitReason.Cause;
+import io.grapevine.job.WorkType;
+import io.grapevine.scheduler.StalledTrees;
+import io.grapevine.storage.jobs.SmallDiskWorld.Plan;
+import io.grapevine.testing.Randomised;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Random trees that together need far more than the disk. The seed decides the trees and the
+ * machines, but not the order of the threads.
+ */
+@Tag("slow")
+@Timeout(value = 1, unit = TimeUnit.HOURS)
+class SmallDiskTest {
+  private static final int WORLDS = Integer.getInteger("grapevine.simulation.worlds", 100) / 50;
+
+  @TempDir Path directory;
+
+  @Test
+  void treesOfOneClientAndTypeAllSucceedIfEachNeedsLessThanAQuarter() {
+    Randomised.runs(WORLDS)
+        .check(
+            random -> {
+              try (SmallDiskWorld world = anyWorld(random)) {
+                List<JobId> jobs = new ArrayList<>();
+                for (int count = 0; count < 14; count++) {
+                  world.submit("ada", anyTree(random, SPLIT, SPACE / 4 - 1)).ifPresent(jobs::add);
+                }
+                world.runUntilEnded(jobs);
+                assertThat(jobs)
+                    .hasSizeGreaterThan(8)
+                    .map(world::job)
+                    .allSatisfy(
+                        job ->
+                            assertThat(job.status())
+                                .as("%s", job.outcome())
+                                .isEqualTo(JobStatus.SUCCEEDED));
+              }
+            });
+  }
+
+  @Test
+  void treesOfSeveralClientsAllEndWhateverTheirSize() {
+    Randomised.runs(WORLDS)
+        .check(
+            random -> {
+              try (SmallDiskWorld world = anyWorld(random)) {
+                List<JobId> jobs = new ArrayList<>();
+                for (int count = 0; count < 12; count++) {
+                  Plan plan =
+                      switch (random.nextInt(6)) {
+                        case 0 -> Plan.leaf(1 + random.nextInt(5), 1 + random.nextInt(5));
+                        case 1 -> anyTree(random, OTHER_SPLIT, 3 * SPACE);
+                        default -> anyTree(random, SPLIT, SPACE / 2);
+                      };
+                  world.submit("client-" + random.nextInt(3), plan).ifPresent(jobs::add);
+                }
+                world.runUntilEnded(jobs);
+              }
+            });
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, 134217728", "false, 134217728", "false, 1048576"})
+  void treeThatNeverFitsFailsAloneAndGivesUpItsPartsButNotItsPayload(
+      boolean isWorkerRemote, long reserve) throws Exception {
+    try (var world = new SmallDiskWorld(directory, isWorkerRemote, 2, reserve)) {
+      JobId giant = world.submit("ada", video(4, Plan.leaf(5, 40))).orElseThrow();
+      JobOptions later = JobOptions.builder().delay(Duration.ofMinutes(5)).build();
+      JobId next =
+          world
+              .submit("ada", new Plan(SPLIT, 2, 1, Collections.nCopies(2, Plan.leaf(3, 15)), later))
+              .orElseThrow();
+
+      world.runUntilEnded(List.of(giant, next));
+
+      assertThat(world.job(giant).outcome())
+          .extracting(Outcome::failure)
+          .isEqualTo(StalledTrees.NO_SPACE);
+      assertThat(world.job(next).status()).isEqualTo(JobStatus.SUCCEEDED);
+      assertThat(world.job(next).finishedAt())
+          .as("long before the parts are an hour old")
+          .isBefore(requireNonNull(world.job(giant).finishedAt()).plus(Duration.ofMinutes(50)));
+      Content payload = world.store.payload(giant).orElseThrow();
+      assertThat(world.store.files().isAnyGone(giant, payload)).isFalse();
+
+      // This tree needs the space of those parts.
+      JobId large = world.submit("ada", video(2, Plan.leaf(5, 35))).orElseThrow();
+      world.runUntilEnded(List.of(large));
+      assertThat(world.job(large).status()).isEqualTo(JobStatus.SUCCEEDED);
+      JobId retry = world.retry(giant);
+      world.runUntil(() -> !world.job(retry).attempts().isEmpty());
+    }
+  }
+
+  @Test
+  void newerTreeNamesTheOlderOneAndHoldsUpNoPlainJobInItsLane() throws IOException {
+    try (var world = new SmallDiskWorld(directory, true, 1, 128 << 20)) {
+      var nowhere = new Plan(new WorkType("nowhere"), 1, 1, List.of(), JobOptions.DEFAULTS);
+      JobId stuck = world.submit("ada", video(1, nowhere)).orElseThrow();
+      JobId newer = world.submit("ada", video(30, Plan.leaf(1, 10))).orElseThrow();
+      world.runUntil(() -> waitsFor(world, newer, Cause.OLDER_SPLIT_JOB));
+
+      JobId plain = world.submit("ada", Plan.leaf(1, 1)).orElseThrow();
+      world.runUntilEnded(List.of(plain));
+
+      assertThat(world.job(plain).status()).isEqualTo(JobStatus.SUCCEEDED);
+      assertThat(waitOfNextChild(world, newer))
+          .contains(new TreeOrder.Wait(Cause.OLDER_SPLIT_JOB, stuck));
+    }
+  }
+
+  @Test
+  void oldestTreeGetsAConcurrencyKeyThatAPartOfANewerOneHolds() throws IOException {
+    try (var world = new SmallDiskWorld(directory, true, 2, 128 << 20)) {
+      JobOptions gpu = JobOptions.builder().concurrency(new Concurrency("gpu", 1)).build();
+      Plan tree = video(2, new Plan(SmallDiskWorld.CONVERT, 3, 7, List.of(), gpu));
+      List<JobId> jobs =
+          Stream.generate(() -> world.submit("ada", tree).orElseThrow()).limit(6).toList();
+
+      world.runUntilEnded(jobs);
+
+      assertThat(jobs).map(world::job).extracting(Job::status).containsOnly(JobStatus.SUCCEEDED);
+    }
+  }
+
+  private static Plan video(int parts, Plan each) {
+    return Plan.tree(SPLIT, 2, 1, Collections.nCopies(parts, each));
+  }
+
+  private static boolean waitsFor(SmallDiskWorld world, JobId parent, Cause cause) {
+    return waitOfNextChild(world, parent).filter(it -> it.cause() == cause).isPresent();
+  }
+
+  private static Optional<TreeOrder.Wait> waitOfNextChild(SmallDiskWorld world, JobId parent) {
+    return world
+        .store
+        .trees()
+        .firstUnfinished(parent)
+        .flatMap(it -> world.store.treeOrder().waitOf(world.job(it).spec()));
+  }
+
+  private SmallDiskWorld anyWorld(RandomGenerator random) throws IOException {
+    long reserve = random.nextBoolean() ? 128 << 20 : 1 << 20;
+    Path own = Files.createTempDirectory(directory, "world");
+    return new SmallDiskWorld(own, random.nextBoolean(), 1 + random.nextInt(4), reserve);
+  }
+
+  /** A tree that needs more than two thirds of this space, and no more than all of it. */
+  private static Plan anyTree(RandomGenerator random, WorkType type, int space) {
+    return Stream.generate(
+            () -> anyPart(random, type, 2 + random.nextInt(4), space / 4, 1 + random.nextInt(2)))
+        .filter(it -> it.need() <= space && it.need() > 2 * space / 3)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private static Plan anyPart(
+      RandomGenerator random, WorkType type, int payload, int largest, int depth) {
+    int result = 1 + random.nextInt(largest);
+    if (depth == 0) {
+      return Plan.leaf(payload, result);
+    }
+    List<Plan> children = new ArrayList<>();
+    for (int count = 1 + random.nextInt(4); count > 0; count--) {
+      children.add(
+          anyPart(random, type, 1 + random.nextInt(largest), largest, random.nextInt(depth)));
+    }
+    return Plan.tree(type, payload, result, children);
+  }
+}
