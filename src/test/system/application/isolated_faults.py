@@ -41,7 +41,8 @@ def fill_disks_of_requesters(deployment, documents):
     accepted = users.upload(sites, longest)
 
     def waits_for_room():
-        return any("requester has no room" in (it["waitsFor"] or "") for it in deployment.tree(accepted.job))
+        causes = {it["waitCause"] for it in deployment.tree(accepted.job)}
+        return bool(causes & {"DISK_FULL", "RETAINED_RESULTS", "OLDER_SPLIT_JOB"})
 
     with ThreadPoolExecutor() as threads, contextlib.ExitStack() as fillers:
         for site in sites:

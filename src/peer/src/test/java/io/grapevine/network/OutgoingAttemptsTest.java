@@ -10,6 +10,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
 import io.grapevine.job.LogPiece;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Usage;
@@ -198,6 +200,20 @@ class OutgoingAttemptsTest {
                       new AttemptEvent.HeartbeatReceived(attempt(1), null),
                       new AttemptEvent.HeartbeatReceived(attempt(2), null));
             });
+  }
+
+  @Test
+  void remoteWorkerCannotDeclareTheRequestersDiskFull() throws Exception {
+    fixture.award(attempt(1));
+    readAward(shared);
+    shared.send(new WorkMessage.Confirmation(false));
+    shared.send(
+        new WorkMessage.WorkFailure(
+            Failure.permanent(FailureCode.DISK_FULL, "full"), true, Duration.ZERO));
+
+    assertThat(fixture.events.nextOfAttempt()).isInstanceOf(AttemptEvent.AwardConfirmed.class);
+    var failed = (AttemptEvent.WorkFailed) fixture.events.nextOfAttempt();
+    assertThat(failed.failure().code()).isEqualTo(FailureCode.WORK_FAILED);
   }
 
   @Test

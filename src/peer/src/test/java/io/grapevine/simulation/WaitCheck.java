@@ -19,7 +19,7 @@ final class WaitCheck {
   /** A last attempt may wait a minute for another worker, and then half a minute in the store. */
   private static final int MAX_UNEXPLAINED_SECONDS = 100;
 
-  /** A quarantine lasts ten minutes, and a final attempt waits for one. */
+  /** A quarantine lasts ten minutes, and a last attempt waits for one. */
   private static final int MAX_WITHHELD_SECONDS = 660;
 
   private final Network network;

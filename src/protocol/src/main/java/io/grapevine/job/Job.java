@@ -352,7 +352,6 @@ public record Job(
     }
 
     Attempt ended(JobEvent.AttemptEnded it) {
-
       return new Attempt(
           id,
           number,

@@ -54,7 +54,7 @@ final class KnownWorker {
   /** A worker that did not answer for this long may be gone. */
   private static final Duration PRESENT = Duration.ofSeconds(5);
 
-  /** No worker needs this long to decide that it returns a job. */
+  /** An attempt that has run this long counts as work, even if its worker lately returned jobs. */
   private static final Duration MAX_RETURN_TIME = Duration.ofMinutes(1);
 
   /**
@@ -168,7 +168,6 @@ final class KnownWorker {
 
   /** The worker has disconnected, and may come back with another schema. */
   void disconnected() {
-
     attributes = Attributes.NONE;
   }
 
@@ -195,7 +194,6 @@ final class KnownWorker {
     attributes = bid.attributes();
     bidAttributes = attributes;
     bidAt = now;
-
     maxPayloadSize = bid.maxPayloadSize();
     said = bid.runTime();
     int inUse = Objects.requireNonNullElse(bid.inUse(), running.size() - unsent.size());
@@ -298,7 +296,6 @@ final class KnownWorker {
 
   /** The seconds until the results of so many held jobs, which wait at least for the oldest run. */
   double secondsIfHeld(JobSpec job, int count, Instant now) {
-
     return Math.max(
         credit.secondsBehind(running.size() + count - 1, job.payload().size()),
         2 * credit.runSeconds() - oldestSeconds(now));

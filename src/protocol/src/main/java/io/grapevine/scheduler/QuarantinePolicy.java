@@ -15,8 +15,8 @@ import java.util.stream.Stream;
  *       <em>quarantine</em>: until it succeeds, it gets only occasional trial jobs, and no final
  *       attempt. Ten minutes after the other worker last worked, it counts as the only machine, so
  *       its jobs may fail.
- *   <li>If only one worker has failed a job, the final attempt waits for another worker that is
- *       busy or was available within the last minute.
+ *   <li>If only one worker has failed a job, the last attempt waits for another worker that is busy
+ *       or was available within the last minute.
  * </ol>
  *
  * <p>For example, a laptop converts videos and is closed, and the desktop then fails thirty files
@@ -31,8 +31,14 @@ record QuarantinePolicy(WorkerRegistry registry) {
   /** How long after its last work other workers are still compared with a worker. */
   private static final Duration BASELINE_TIME = Duration.ofMinutes(10);
 
-  /** How long a final attempt waits for a worker that has left, or that does not start it. */
-  private static final Duration FINAL_ATTEMPT_WAIT = Duration.ofMinutes(1);
+  /** How long a last attempt waits for a worker that has left, or that does not start it. */
+  private static final Duration LAST_ATTEMPT_WAIT = Duration.ofMinutes(1);
+
+  /**
+   * A job whose last attempt waits for another worker stays in the store this long, if memory is
+   * scarce. Otherwise the worker that has failed it would claim it again at once.
+   */
+  static final Duration LAST_ATTEMPT_DELAY = Duration.ofSeconds(30);
 
   /** Whether a worker keeps failing while another one that suits the job does well. */
   boolean isInQuarantine(KnownWorker worker, WaitingJob job, Instant now) {
@@ -48,7 +54,7 @@ record QuarantinePolicy(WorkerRegistry registry) {
 
   /**
    * The time from which the quarantine lets a worker have a job: {@code Instant.MIN} if it is not
-   * in quarantine, {@code Instant.MAX} for a final attempt, and otherwise that of its next trial.
+   * in quarantine, {@code Instant.MAX} for a last attempt, and otherwise that of its next trial.
    */
   Instant allowedFrom(KnownWorker worker, WaitingJob job, Instant now) {
     if (!isInQuarantine(worker, job, now)) {
@@ -59,23 +65,23 @@ record QuarantinePolicy(WorkerRegistry registry) {
   }
 
   /**
-   * The workers for which a job's final attempt waits, if one other worker has failed all earlier
+   * The workers for which a job's last attempt waits, if one other worker has failed all earlier
    * attempts. A worker that does much worse than that one is not worth the wait, and neither is one
    * that only returns jobs.
    */
-  List<KnownWorker> awaitedForFinalAttempt(WaitingJob job, AttemptBudget attempts, Instant now) {
+  List<KnownWorker> awaitedForLastAttempt(WaitingJob job, AttemptBudget attempts, Instant now) {
     KnownWorker failed = attempts.onlyWorkerBeforeLastStart().map(registry::worker).orElse(null);
     if (failed == null) {
       return List.of();
     }
     return registry.workers().stream()
         .filter(it -> it != failed && job.suits(it))
-        .filter(it -> now.isBefore(it.availableAt().plus(FINAL_ATTEMPT_WAIT)))
+        .filter(it -> now.isBefore(it.availableAt().plus(LAST_ATTEMPT_WAIT)))
         .filter(it -> !it.reliability().isOutlierBeside(failed.reliability().failureRate()))
         .filter(it -> !isInQuarantine(it, job, now))
         .filter(it -> !it.returnsJobs() || hasWorkedLately(it, now))
-        .filter(it -> !attempts.hasLeftUnstarted(it.id(), now.minus(FINAL_ATTEMPT_WAIT)))
-        .filter(it -> !registry.throttle().nextAt(it.id()).isAfter(now.plus(FINAL_ATTEMPT_WAIT)))
+        .filter(it -> !attempts.hasLeftUnstarted(it.id(), now.minus(LAST_ATTEMPT_WAIT)))
+        .filter(it -> !registry.throttle().nextAt(it.id()).isAfter(now.plus(LAST_ATTEMPT_WAIT)))
         .toList();
   }
 

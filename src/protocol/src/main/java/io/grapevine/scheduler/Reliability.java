@@ -82,12 +82,10 @@ final class Reliability {
     if (isOnTrial) {
       interval = interval.next();
     }
-
     if (isOnTrial || !isSuspect()) {
       nextTrialAt = now.plus(interval.delay());
     }
     isOnTrial = false;
-
     boolean isLoss = end != AttemptEnd.WORK_FAILED;
     if (isLoss && now.isBefore(lostAt.plus(ONE_CRASH))) {
       return;

@@ -43,7 +43,10 @@ public final class StalledTrees {
         FailureCode.DEFERRED_FOR_SPACE, detail, true, Duration.ofSeconds(backoffSeconds));
   }
 
-  /** How an attempt on the requester's own worker ends, which keeps no files on the full disk. */
+  /**
+   * The failure that ends an attempt on the requester's own worker. Its files are dropped, because
+   * they are on the full disk.
+   */
   static Failure handedBack(Cause cause) {
     return cause == Cause.OLDER_SPLIT_JOB ? YIELDED : DROPPED;
   }

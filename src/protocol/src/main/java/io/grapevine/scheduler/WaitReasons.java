@@ -23,6 +23,9 @@ import java.util.stream.Stream;
  * Dispatcher}, and no award depends on it.
  */
 record WaitReasons(Dispatcher dispatcher, JobQueue queue) {
+  /** A worker is called busy for this long after its last sign of work. */
+  private static final Duration AT_WORK = Duration.ofMinutes(1);
+
   /** What a job waits for that is in memory and has no worker. */
   WaitReason of(JobAttempts job, Instant now) {
     JobId id = job.spec.id();
@@ -36,7 +39,7 @@ record WaitReasons(Dispatcher dispatcher, JobQueue queue) {
     }
     WaitReason reason = inQueue(id, job, now);
     List<AwaitedWorker> others =
-        job.awaitedForFinalAttempt(now).stream()
+        job.awaitedForLastAttempt(now).stream()
             .map(it -> new AwaitedWorker(it.id(), null))
             .toList();
     if (!others.isEmpty() && (reason.cause() == Cause.RETRY || reason.cause() == Cause.BUSY)) {
@@ -160,7 +163,7 @@ record WaitReasons(Dispatcher dispatcher, JobQueue queue) {
 
   /** A worker that only declines or defers jobs has no free slot either. */
   private static boolean isAtWork(KnownWorker worker, Instant now) {
-    return now.isBefore(worker.productiveAt().plus(Duration.ofMinutes(1)));
+    return now.isBefore(worker.productiveAt().plus(AT_WORK));
   }
 
   private static boolean isBetter(

@@ -284,7 +284,7 @@ class FailingWorkerTest {
   }
 
   @Test
-  void repairedWorkerGetsFinalAttemptsTenMinutesAfterTheOtherOneHasLeft() {
+  void repairedWorkerGetsLastAttemptsTenMinutesAfterTheOtherOneHasLeft() {
     fixture.lose(healthyWorkerWithJob(SECOND));
     Machine broken = fixture.worker(2, 1, SECOND).failing(BROKEN);
     submit(2, 3);

@@ -206,11 +206,9 @@ final class SqlTreeOrder implements TreeOrder {
 
   private boolean leads(JobSpec job, boolean isList) {
     Leaders leaders = snapshot().leadersOf(job.client());
-    return isList ? leaders.contains(job.id()) : leaders.needs(job.parent(), keyOf(job));
-  }
-
-  private static @Nullable String keyOf(JobSpec job) {
-    return JobTables.concurrencyKey(job);
+    return isList
+        ? leaders.contains(job.id())
+        : leaders.needs(job.parent(), JobTables.concurrencyKey(job));
   }
 
   @Override
@@ -218,7 +216,7 @@ final class SqlTreeOrder implements TreeOrder {
     if (isOfTree(job) && isShort(job.client(), SingletonSupplier.of(quota()::spaceLeft))) {
       Leaders leaders = snapshot().leadersOf(job.client());
       if (!leaders.contains(job.id())
-          && !leaders.allowsStart(job.parent(), job.type().name(), keyOf(job))) {
+          && !leaders.allowsStart(job.parent(), job.type().name(), JobTables.concurrencyKey(job))) {
         JobId older =
             rootOf(requireNonNullElse(job.parent(), job.id()))
                 .filter(root -> !leaders.contains(root.id()))
@@ -274,6 +272,7 @@ final class SqlTreeOrder implements TreeOrder {
       }
       Leaders own = leadersOf(sample.client());
       if (own.byGroup.isEmpty() && !splittingTypes.contains(sample.type().name())) {
+        margins.remove(sample.client()); // Its trees have ended.
         return Optional.empty();
       }
       List<Row> next = query(sql.get("next_in_lane").with("lane", lane).with("limit", WINDOW));

@@ -300,20 +300,21 @@ final class Bucket implements AutoCloseable {
   /** It also tries a bucket that seems to work, so that an outage shows before a job meets it. */
   private void probe() {
     String failedRead = readError.getAndSet(null);
+    if (failedRead != null) {
+      LOG.warn("A file in the bucket {} cannot be read: {}", url, failedRead);
+    }
     if (works()
         && (failedRead != null || System.nanoTime() - probedAt > IDLE_PROBE_INTERVAL.toNanos())) {
       probedAt = System.nanoTime();
       try {
         requireMarker();
-        if (failedRead != null) {
-          LOG.warn("The bucket {} works, but a file in it cannot be read: {}", url, failedRead);
-        }
+
       } catch (SdkException failed) {
         var _ = noteOutage(Health.DOWN, failed);
       }
     } else if (!works()) {
       try {
-        health.set(exists(MARKER) ? Health.REFUSES_WRITES : Health.DOWN);
+        health.set(isMarkerReadable() ? Health.REFUSES_WRITES : Health.DOWN);
         check();
         health.set(Health.UP);
         LOG.info("The bucket {} works again", url);
@@ -321,6 +322,14 @@ final class Bucket implements AutoCloseable {
         unexplained = null;
         LOG.debug("The bucket {} is still down", url, stillDown);
       }
+    }
+  }
+
+  private boolean isMarkerReadable() {
+    try {
+      return exists(MARKER);
+    } catch (SdkException _) {
+      return false;
     }
   }
 

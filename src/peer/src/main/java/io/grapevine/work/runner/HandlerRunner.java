@@ -57,13 +57,13 @@ public final class HandlerRunner implements JobRunner {
   private static final Failure PAUSED =
       Failure.transientFailure(FailureCode.WORKER_STOPPING, "The owner has paused this machine.");
 
-  /** This code hands the job back, which costs it no attempt. */
   private static final Failure AWAITS_SPACE =
       Failure.transientFailure(
           FailureCode.DEFERRED_FOR_SPACE,
           "the disk of this peer has no space for further results, until finished jobs are"
               + " released, deleted or an hour old");
 
+  /** This code hands the job back, which costs it no attempt. */
   private static final Failure RAN_OUT =
       Failure.transientFailure(
           FailureCode.WORKER_STOPPING,

@@ -23,6 +23,7 @@ class BucketTest {
 
   private final AtomicInteger probes = new AtomicInteger();
   private volatile boolean isMarkerReadable = true;
+  private volatile boolean isWritable = true;
   private HttpServer server;
   private Bucket bucket;
 
@@ -66,13 +67,24 @@ class BucketTest {
     await().until(() -> bucket.outage().isPresent());
   }
 
+  @Test
+  void outageStopsReadsEvenIfAWriteFailsFirst() {
+    isWritable = false;
+    isMarkerReadable = false;
+
+    assertThatIOException().isThrownBy(() -> bucket.write(FILE.digest(), FILE, 0));
+
+    await().until(() -> !bucket.isReadable());
+  }
+
   private void answer(HttpExchange call) throws IOException {
     try (call) {
       var _ = call.getRequestBody().readAllBytes();
       String path = call.getRequestURI().getPath();
       boolean isRead = call.getRequestMethod().equals("GET");
       boolean isProbe = isRead && path.endsWith("grapevine-store");
-      boolean works = !isRead || path.endsWith("absent") || (isProbe && isMarkerReadable);
+      boolean works =
+          isRead ? path.endsWith("absent") || (isProbe && isMarkerReadable) : isWritable;
       call.sendResponseHeaders(works ? 200 : 403, -1);
       probes.addAndGet(isProbe ? 1 : 0);
     }

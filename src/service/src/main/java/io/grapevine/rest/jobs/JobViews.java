@@ -123,11 +123,9 @@ final class JobViews {
     if (last.hasEndedWith(FailureCode.PAYLOAD_UNREADABLE)) {
       return Optional.of(WaitText.of(store.files().areInBucket() ? Cause.BUCKET : Cause.STORE));
     }
-    if (last.hasEndedWith(FailureCode.DEFERRED_FOR_SPACE)) {
-      return Optional.of(
-          WaitText.of(last.mayHaveStarted() ? Cause.DISK_FULL : Cause.RETAINED_RESULTS));
-    }
-    return Optional.empty();
+    return last.hasEndedWith(FailureCode.DEFERRED_FOR_SPACE) && !last.mayHaveStarted()
+        ? Optional.of(WaitText.of(Cause.RETAINED_RESULTS))
+        : Optional.empty();
   }
 
   /** Like {@link #stored}, but asks the scheduler why the job waits if it is in the queue. */

@@ -98,7 +98,6 @@ class AttemptViewsTest extends RestTest {
   @ParameterizedTest
   @CsvSource({
     "DEFERRED_FOR_SPACE, NOT_BEGUN, RETAINED_RESULTS",
-    "DEFERRED_FOR_SPACE, HANDED_BACK, DISK_FULL",
     "PAYLOAD_UNREADABLE, NOT_BEGUN, STORE"
   })
   void waitCauseFollowsFromTheCodeOfTheLastAttemptWhateverItsText(
