@@ -63,6 +63,11 @@ public final class HandlerRunner implements JobRunner {
           "the disk of this peer has no space for further results, until finished jobs are"
               + " released, deleted or an hour old");
 
+  /** This code makes the requester slow down the whole type, and not try each job in turn. */
+  private static final Failure TOO_MANY_RUNS =
+      Failure.transientFailure(
+          FailureCode.THROTTLED, "the disk of this peer has no space for more of these jobs at once");
+
   /** This code hands the job back, which costs it no attempt. */
   private static final Failure RAN_OUT =
       Failure.transientFailure(
@@ -291,16 +296,15 @@ public final class HandlerRunner implements JobRunner {
   private RunResult work(HandlerRun run, WorkHandler handler) {
     JobId id = run.assignment().attempt().job();
     boolean isOwn = run.assignment().requester().equals(config.self());
-    if (isOwn
-        && !ownResults.admit(
-            id,
-            run.type(),
-            () -> runs.values().stream().filter(it -> it.type().equals(run.type())).count())) {
+    if (isOwn && !ownResults.admit(id, run.type(), () -> runsOf(run.type()))) {
       return new RunResult.Failed(AWAITS_SPACE);
     }
-    RunResult ending;
+    if (isOwn && ownResults.isOneTooMany(run.type(), run.payload(), () -> runsOf(run.type()))) {
+      return new RunResult.Failed(TOO_MANY_RUNS);
+    }
+RunResult ending;
     boolean wasFull;
-    try (RunContext job =
+ try (RunContext job =
         new RunContext(run, config.folder().of(run.assignment(), config.self()))) {
       ending = guarded(run, () -> result(run, handler, job));
       wasFull =
@@ -311,19 +315,24 @@ public final class HandlerRunner implements JobRunner {
       ownResults.succeeded(run.type(), result);
     }
     return isOwn && ending instanceof RunResult.Failed(Failure failure)
-        ? new RunResult.Failed(ownFailure(id, failure, wasFull))
+        ? new RunResult.Failed(ownFailure(run, failure, wasFull))
         : ending;
   }
 
+  private long runsOf(WorkType type) {
+    return runs.values().stream().filter(it -> it.type().equals(type)).count();
+  }
+
   /** Gives a job of this peer more disk space, if it has failed for lack of that. */
-  private Failure ownFailure(JobId job, Failure failure, boolean wasFull) {
+  private Failure ownFailure(HandlerRun run, Failure failure, boolean wasFull) {
     // A program may have deleted its files again, and then only its words tell of the full disk.
     boolean hasRunOut =
         wasFull || (failure.detail() + failure.stackTrace()).contains("No space left on device");
     if (!hasRunOut || !failure.retryable() || failure.code().isLimit()) {
       return failure;
     }
-    if (ownResults.ranOut(job, wasFull)) {
+    JobId job = run.assignment().attempt().job();
+    if (runsOf(run.type()) > 1 ? ownResults.ranOutTogether(job, run.type(), wasFull) : ownResults.ranOut(job, wasFull)) {
       return RAN_OUT;
     }
     return wasFull && failure.code() == FailureCode.WORK_FAILED

@@ -1,5 +1,6 @@
 package io.grapevine.work.runner;
 
+import java.util.Set;
 import io.grapevine.coordination.machine.DiskQuota;
 import io.grapevine.coordination.machine.DiskRoom;
 import io.grapevine.coordination.machine.FileFolder;
@@ -21,7 +22,11 @@ import java.util.function.LongSupplier;
  *
  * <p>That is only a guess, so a job waits only if finished jobs are going to free enough. A run
  * that finds the disk full all the same is handed back, and its job gets more room. It may be
- * writing without end, so it gets that only once, and holds up no other job. Thread-safe.
+ * writing without end, so it gets that only once, and holds up no other job.
+ *
+ * <p>Runs that would each fit can still fill the disk together. So a further run of a type starts only
+ * if there is space for the payloads and results of all of them. If they fill the disk all the same,
+ * the type runs one job at a time until one has succeeded and so has shown its size. Thread-safe.
  */
 final class OwnResults {
   private static final int MAX_JOBS = 10_000;
@@ -31,6 +36,9 @@ final class OwnResults {
 
   /** The bytes that each job gets which has found the disk full. */
   private final Map<JobId, Long> needs = Collections.synchronizedMap(new BoundedMap<>(MAX_JOBS));
+
+  /** The types whose runs have filled the disk together since their latest success. */
+  private final Set<WorkType> crowded = ConcurrentHashMap.newKeySet();
 
   OwnResults(FileFolder folder) {
     this.folder = folder;
@@ -48,6 +56,23 @@ final class OwnResults {
             - disk.aboveReserve()
             - folder.quota().reclaimer().evictableBytes(Purpose.ACCEPTED_JOB);
     return lacking > 0 && lacking <= folder.quota().reclaimer().expiringBytes();
+  }
+
+  /**
+   * Whether a run has to wait for the other runs of its type.
+   *
+   * @param runs the number of runs of this type, including the new one
+   */
+  boolean isOneTooMany(WorkType type, Content payload, LongSupplier runs) {
+    long each = latestSizes.getOrDefault(type, 0L) + (payload.hasBlobs() ? payload.size() : 0);
+    boolean isCrowded = crowded.contains(type);
+    long count = each > 0 || isCrowded ? runs.getAsLong() : 1;
+    if (count <= 1) {
+      return false;
+    }
+    DiskQuota quota = folder.quota();
+    long space = quota.room().forFiles() + quota.reclaimer().evictableBytes(Purpose.ACCEPTED_JOB);
+    return isCrowded || each * count > space;
   }
 
   /**
@@ -80,6 +105,7 @@ final class OwnResults {
   }
 
   void succeeded(WorkType type, Content result) {
+ crowded.remove(type);
     DiskQuota quota = folder.quota();
     // A result that can never fit must not make the next jobs wait for as much.
     if (result.hasBlobs() && quota.spaceLeft() + quota.reclaimer().expiringBytes() >= 0) {
@@ -87,6 +113,16 @@ final class OwnResults {
     } else {
       latestSizes.remove(type);
     }
+  }
+
+  /**
+   * Like {@link #ranOut}, for a run that had others of its type beside it. These may be the cause,
+   * so its job always gets one more run.
+   */
+  boolean ranOutTogether(JobId job, WorkType type, boolean wasFull) {
+    crowded.add(type);
+    boolean isFirstTime = !needs.containsKey(job);
+    return ranOut(job, wasFull) || isFirstTime;
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.grapevine.work.runner;
 
+import io.grapevine.coordination.machine.FileFolder;
 import static io.grapevine.testing.JobSamples.ECHO;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -17,10 +18,12 @@ class OwnResultsTest {
   private static final long SIZE = RESULT.size();
 
   private final FakeDisk disk = new FakeDisk();
-  private final OwnResults results;
+  private final FileFolder folder;
+ private final OwnResults results;
 
   OwnResultsTest(@TempDir Path root) {
-    results = new OwnResults(disk.open(root));
+    folder = disk.open(root);
+ results = new OwnResults(folder);
     results.succeeded(ECHO, RESULT);
   }
 
@@ -53,7 +56,28 @@ class OwnResultsTest {
   }
 
   @Test
-  void guessEvictsReleasedFilesButNoResults() {
+  void furtherRunNeedsSpaceForThePayloadsAndResultsOfAll() {
+    disk.room = 0;
+    long fitting = folder.quota().room().forFiles() / (2 * SIZE);
+
+    assertThat(results.isOneTooMany(ECHO, RESULT, () -> fitting)).isFalse();
+    assertThat(results.isOneTooMany(ECHO, RESULT, () -> fitting + 1)).isTrue();
+  }
+
+  @Test
+  void runsThatFilledTheDiskTogetherAreRepeatedOnceAndOneAtATimeUntilASuccess() {
+    disk.room = 600 << 20;
+
+    assertThat(results.ranOutTogether(JobSamples.job(1), ECHO, true)).isTrue();
+    assertThat(results.ranOutTogether(JobSamples.job(1), ECHO, true)).isFalse();
+    assertThat(results.isOneTooMany(ECHO, RESULT, () -> 1)).isFalse();
+    assertThat(results.isOneTooMany(ECHO, RESULT, () -> 2)).isTrue();
+
+    results.succeeded(ECHO, RESULT);
+    assertThat(results.isOneTooMany(ECHO, RESULT, () -> 2)).isFalse();
+  }
+
+  @Test void guessEvictsReleasedFilesButNoResults() {
     disk.released = SIZE;
     disk.oldResults = SIZE;
     assertThat(admits(1)).isTrue();
