@@ -1,5 +1,6 @@
 package io.grapevine.storage.jobs;
 
+import java.util.HashSet;
 import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.job.JobId;
 import io.grapevine.job.data.Digest;
@@ -330,6 +331,7 @@ final class FileReview {
       CountedFile file = each.next();
       Digest digest = file.key().digest();
       Set<JobId> roots = new LinkedHashSet<>();
+ Set<JobId> incomplete = new HashSet<>();
       rowsLeft -=
           forEach(
               files
@@ -340,9 +342,10 @@ final class FileReview {
                   .with("limit", rowsLeft),
               use -> {
                 roots.add(Columns.job(use, "root"));
+ incomplete.add(Columns.job(use, "reused_by"));
                 delete(use);
               });
-      batch.execute(files.sql("forbid_reuse").with("jobs", roots));
+      batch.execute(files.sql("forbid_reuse").with("jobs", incomplete));
       send();
       // If a use is left because it is needed, its review takes the file out of the candidates.
       if (forEach(

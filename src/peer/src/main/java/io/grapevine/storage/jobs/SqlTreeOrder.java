@@ -1,5 +1,7 @@
 package io.grapevine.storage.jobs;
 
+import java.util.function.BinaryOperator;
+import java.util.Comparator;
 import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.coordination.StoredQueue.Reason;
@@ -70,10 +72,12 @@ final class SqlTreeOrder implements TreeOrder {
    * For each client, the bytes of its latest split, or of a larger result that was refused since.
    * Its other trees start only if that much fits too, or they would run just to be refused.
    */
-  private final Map<String, Long> margins = boundedMap();
+  private final Map<String, Margin> margins = boundedMap();
 
   /** Why each job of a leader has last found no space. */
   private final Map<JobId, Cause> causes = boundedMap();
+
+  private record Margin(long bytes, JobId job) {}
 
   private record Row(
       JobId id,
@@ -127,7 +131,17 @@ final class SqlTreeOrder implements TreeOrder {
   }
 
   private boolean isShort(String client, Supplier<Long> left) {
-    return isInFolder() && left.get() - margins.getOrDefault(client, 0L) < quarter(left.get());
+    if (!isInFolder()) {
+      return false;
+    }
+    long quarter = quarter(left.get());
+    Margin margin = margins.get(client);
+    // A huge margin would make even an empty disk count as short, so it ends with its job.
+    if (margin != null && margin.bytes() > quarter && query(sql.get("unfinished_job").with("job", margin.job())).isEmpty()) {
+      margins.remove(client, margin);
+      margin = null;
+    }
+    return left.get() - (margin == null ? 0 : margin.bytes()) < quarter;
   }
 
   // Results
@@ -136,7 +150,7 @@ final class SqlTreeOrder implements TreeOrder {
   public void splits(JobSpec job, long bytes) {
     splittingTypes.add(job.type().name());
     if (job.parent() == null) {
-      margins.put(job.client(), bytes);
+      margins.put(job.client(), new Margin(bytes, job.id()));
     }
   }
 
@@ -189,7 +203,7 @@ final class SqlTreeOrder implements TreeOrder {
   }
 
   private Cause lacksSpace(JobSpec job, boolean isList, long bytes, long lacking) {
-    margins.merge(job.client(), bytes, Math::max);
+    margins.merge(job.client(), new Margin(bytes, job.id()), BinaryOperator.maxBy(Comparator.comparingLong(Margin::bytes)));
     if (!leads(job, isList)) {
       return Cause.OLDER_SPLIT_JOB;
     }
@@ -272,7 +286,6 @@ final class SqlTreeOrder implements TreeOrder {
       }
       Leaders own = leadersOf(sample.client());
       if (own.byGroup.isEmpty() && !splittingTypes.contains(sample.type().name())) {
-        margins.remove(sample.client()); // Its trees have ended.
         return Optional.empty();
       }
       List<Row> next = query(sql.get("next_in_lane").with("lane", lane).with("limit", WINDOW));

@@ -62,21 +62,28 @@ SELECT job, digest, role FROM ${schema}.file_uses WHERE depends_on ${anyOf :jobs
 -- name: make_use_due
 UPDATE ${schema}.file_uses SET review_at = 0, depends_on = NULL WHERE job = :job AND digest = :digest AND role = :role
 
+-- name: parent_is_out_of_space
+(coalesce(above.out_of_space, 0) = 1 AND above.batch IS NULL)
+
 -- name: is_released
 -- The parts of a tree that has failed for lack of space count as released, so that the next tree can use that space.
-coalesce(top.released, CASE WHEN top.batch IS NULL AND (used.job <> top.id OR role = 'RESULT') THEN top.out_of_space END)
+-- The first condition also covers a tree within a batch, which is still running then.
+coalesce(top.released, CASE WHEN ${parent_is_out_of_space} THEN 1
+  WHEN top.batch IS NULL AND (used.job <> top.id OR role = 'RESULT') THEN top.out_of_space END)
 
 -- name: uses
 -- Each use with the facts of its tree. The root is looked up, because a retry moves children to another tree.
 -- needed_by is the nearest job that still needs the file, and fresh_since is when its hour began, if it gets one.
+-- reused_by is the job that has to split again in a retry, once the file is gone.
 SELECT used.job AS job, digest, role, used.client AS client, since, top.id AS root,
+  CASE WHEN ${parent_is_out_of_space} THEN above.id ELSE top.id END AS reused_by,
   top.outcome <> 'SUCCEEDED' AS is_dead, ${is_released} AS released,
   own.outcome = 'SUCCEEDED' AND own.parent IS NOT NULL
     AND (role = 'PAYLOAD' OR (above.outcome = 'SUCCEEDED' AND above.batch IS NULL)) AS is_spent,
   CASE WHEN ${is_released} IS NULL AND (role = 'RESULT' OR top.outcome <> 'SUCCEEDED') THEN top.finished_at END AS fresh_since,
   coalesce(
     CASE WHEN own.outcome IS NULL THEN used.job WHEN above.outcome IS NULL THEN own.parent
-      WHEN top.outcome IS NULL THEN coalesce(top.id, used.job) END,
+      WHEN top.outcome IS NULL AND NOT ${parent_is_out_of_space} THEN coalesce(top.id, used.job) END,
     (SELECT id FROM ${schema}.jobs WHERE id = top.retried_by AND finished_at IS NULL),
     (SELECT id FROM ${schema}.jobs WHERE role = 'RESULT' AND payload_from = top.id AND outcome IS NULL LIMIT 1),
     (SELECT CASE WHEN next_attempt_at IS NOT NULL THEN job END FROM ${schema}.callbacks WHERE job = top.id)) AS needed_by

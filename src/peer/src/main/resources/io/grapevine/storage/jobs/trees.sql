@@ -150,5 +150,8 @@ CROSS JOIN ${schema}.jobs WHERE id ${equals head.job}
 -- name: next_in_lane
 SELECT ${order_columns} FROM ${schema}.jobs WHERE waits_for = 'WORKER' AND lane = :lane ORDER BY due_at, id LIMIT :limit
 
+-- name: unfinished_job
+SELECT ${order_columns} FROM ${schema}.jobs WHERE id = :job AND finished_at IS NULL
+
 -- name: root_of
 SELECT ${order_columns} FROM ${schema}.jobs WHERE id = coalesce((SELECT root FROM ${schema}.fan_outs WHERE job = :job), :job)

@@ -1,5 +1,8 @@
 package io.grapevine.storage.jobs;
 
+import io.grapevine.coordination.JobTrees.Counts;
+import io.grapevine.job.JobSpec;
+import io.grapevine.testing.JobSamples;
 import static io.grapevine.storage.jobs.SmallDiskWorld.OTHER_SPLIT;
 import static io.grapevine.storage.jobs.SmallDiskWorld.SPACE;
 import static io.grapevine.storage.jobs.SmallDiskWorld.SPLIT;
@@ -126,7 +129,25 @@ class SmallDiskTest {
   }
 
   @Test
-  void newerTreeNamesTheOlderOneAndHoldsUpNoPlainJobInItsLane() throws IOException {
+  void treeThatNeverFitsFailsNoOtherItemOfItsBatchAndAloneSplitsAgainInARetry() throws Exception {
+    try (var world = new SmallDiskWorld(directory, true, 1, 128 << 20)) {
+      List<Plan> items = new ArrayList<>(List.of(video(15, Plan.leaf(1, 10))));
+      items.addAll(Collections.nCopies(3, video(1, Plan.leaf(12, 12))));
+      JobId batch = world.submitBatch("ada", items);
+
+      world.runUntilEnded(List.of(batch));
+
+      assertThat(world.store.trees().counts(batch)).returns(3, Counts::succeeded).returns(1, Counts::failed);
+      JobId retry = world.retry(batch);
+      world.runUntil(() -> world.store.trees().counts(retry).succeeded() == 3);
+      JobId again = world.store.trees().firstUnfinished(retry).orElseThrow();
+      world.runUntil(() -> !world.job(again).attempts().isEmpty());
+      assertThat(world.store.trees().endedAfter(retry, 0))
+          .allMatch(it -> batch.equals(world.job(it.job()).spec().parent()), "is reused");
+    }
+  }
+
+  @Test void newerTreeNamesTheOlderOneAndHoldsUpNoPlainJobInItsLane() throws IOException {
     try (var world = new SmallDiskWorld(directory, true, 1, 128 << 20)) {
       var nowhere = new Plan(new WorkType("nowhere"), 1, 1, List.of(), JobOptions.DEFAULTS);
       JobId stuck = world.submit("ada", video(1, nowhere)).orElseThrow();
@@ -143,7 +164,20 @@ class SmallDiskTest {
   }
 
   @Test
-  void oldestTreeGetsAConcurrencyKeyThatAPartOfANewerOneHolds() throws IOException {
+  void cancelledTreeThatWasTooLargeHoldsBackNoBatchOnTheEmptyDisk() throws IOException {
+    try (var world = new SmallDiskWorld(directory, true, 1, 128 << 20)) {
+      JobId giant = world.submit("ada", video(2, Plan.leaf(SPACE, 1))).orElseThrow();
+      world.runUntil(() -> world.store.treeOrder().waitOf(world.job(giant).spec()).isPresent());
+      assertThat(world.requester.coordination.cancel(giant, "")).isPresent();
+      world.runUntilEnded(List.of(giant));
+
+      // The child of a parent that does not lead, like that of a second batch.
+      var item = new JobSpec(JobSamples.job(1), SPLIT, JobSamples.content(""), JobSamples.OPTIONS, JobSamples.job(2), "ada");
+      assertThat(world.store.treeOrder().waitOf(item)).isEmpty();
+    }
+  }
+
+  @Test void oldestTreeGetsAConcurrencyKeyThatAPartOfANewerOneHolds() throws IOException {
     try (var world = new SmallDiskWorld(directory, true, 2, 128 << 20)) {
       JobOptions gpu = JobOptions.builder().concurrency(new Concurrency("gpu", 1)).build();
       Plan tree = video(2, new Plan(SmallDiskWorld.CONVERT, 3, 7, List.of(), gpu));

@@ -180,11 +180,20 @@ final class SmallDiskWorld implements AutoCloseable {
 
   /** Submits a job; empty if its client's quota or the disk refuses it. */
   Optional<JobId> submit(String client, Plan plan) {
-    Content payload =
-        Content.ofFile(register(plan), Content.BINARY, Blob.of(bytes(plan.payload())));
-    return requester.coordination.submit(
-                new JobRequest(plan.type(), payload, plan.options(), client, null))
-            instanceof Submission.Accepted accepted
+    return submit(new JobRequest(plan.type(), payloadOf(plan), plan.options(), client, null));
+  }
+
+  JobId submitBatch(String client, List<Plan> items) {
+    Content list = ChildList.of(items.stream().map(it -> new Child(it.type(), payloadOf(it), it.options())).toList());
+    return submit(new JobRequest(SPLIT, list, JobOptions.DEFAULTS, client, null)).orElseThrow();
+  }
+
+  private Content payloadOf(Plan plan) {
+    return Content.ofFile(register(plan), Content.BINARY, Blob.of(bytes(plan.payload())));
+  }
+
+  private Optional<JobId> submit(JobRequest request) {
+    return requester.coordination.submit(request) instanceof Submission.Accepted accepted
         ? Optional.of(accepted.job().id())
         : Optional.empty();
   }
