@@ -1,6 +1,5 @@
 package io.grapevine.storage.jobs;
 
-import java.util.HashSet;
 import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.job.JobId;
 import io.grapevine.job.data.Digest;
@@ -18,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -331,7 +331,7 @@ final class FileReview {
       CountedFile file = each.next();
       Digest digest = file.key().digest();
       Set<JobId> roots = new LinkedHashSet<>();
- Set<JobId> incomplete = new HashSet<>();
+      Set<JobId> incomplete = new HashSet<>();
       rowsLeft -=
           forEach(
               files
@@ -342,7 +342,7 @@ final class FileReview {
                   .with("limit", rowsLeft),
               use -> {
                 roots.add(Columns.job(use, "root"));
- incomplete.add(Columns.job(use, "reused_by"));
+                incomplete.add(Columns.job(use, "reused_by"));
                 delete(use);
               });
       batch.execute(files.sql("forbid_reuse").with("jobs", incomplete));

@@ -1,7 +1,5 @@
 package io.grapevine.storage.jobs;
 
-import java.util.function.BinaryOperator;
-import java.util.Comparator;
 import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.coordination.StoredQueue.Reason;
@@ -21,6 +19,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -29,6 +28,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -137,7 +137,9 @@ final class SqlTreeOrder implements TreeOrder {
     long quarter = quarter(left.get());
     Margin margin = margins.get(client);
     // A huge margin would make even an empty disk count as short, so it ends with its job.
-    if (margin != null && margin.bytes() > quarter && query(sql.get("unfinished_job").with("job", margin.job())).isEmpty()) {
+    if (margin != null
+        && margin.bytes() > quarter
+        && query(sql.get("unfinished_job").with("job", margin.job())).isEmpty()) {
       margins.remove(client, margin);
       margin = null;
     }
@@ -203,7 +205,10 @@ final class SqlTreeOrder implements TreeOrder {
   }
 
   private Cause lacksSpace(JobSpec job, boolean isList, long bytes, long lacking) {
-    margins.merge(job.client(), new Margin(bytes, job.id()), BinaryOperator.maxBy(Comparator.comparingLong(Margin::bytes)));
+    margins.merge(
+        job.client(),
+        new Margin(bytes, job.id()),
+        BinaryOperator.maxBy(Comparator.comparingLong(Margin::bytes)));
     if (!leads(job, isList)) {
       return Cause.OLDER_SPLIT_JOB;
     }

@@ -66,7 +66,8 @@ public final class HandlerRunner implements JobRunner {
   /** This code makes the requester slow down the whole type, and not try each job in turn. */
   private static final Failure TOO_MANY_RUNS =
       Failure.transientFailure(
-          FailureCode.THROTTLED, "the disk of this peer has no space for more of these jobs at once");
+          FailureCode.THROTTLED,
+          "the disk of this peer has no space for more of these jobs at once");
 
   /** This code hands the job back, which costs it no attempt. */
   private static final Failure RAN_OUT =
@@ -302,9 +303,9 @@ public final class HandlerRunner implements JobRunner {
     if (isOwn && ownResults.isOneTooMany(run.type(), run.payload(), () -> runsOf(run.type()))) {
       return new RunResult.Failed(TOO_MANY_RUNS);
     }
-RunResult ending;
+    RunResult ending;
     boolean wasFull;
- try (RunContext job =
+    try (RunContext job =
         new RunContext(run, config.folder().of(run.assignment(), config.self()))) {
       ending = guarded(run, () -> result(run, handler, job));
       wasFull =
@@ -332,7 +333,9 @@ RunResult ending;
       return failure;
     }
     JobId job = run.assignment().attempt().job();
-    if (runsOf(run.type()) > 1 ? ownResults.ranOutTogether(job, run.type(), wasFull) : ownResults.ranOut(job, wasFull)) {
+    if (runsOf(run.type()) > 1
+        ? ownResults.ranOutTogether(job, run.type(), wasFull)
+        : ownResults.ranOut(job, wasFull)) {
       return RAN_OUT;
     }
     return wasFull && failure.code() == FailureCode.WORK_FAILED

@@ -1,6 +1,5 @@
 package io.grapevine.work.runner;
 
-import java.util.Set;
 import io.grapevine.coordination.machine.DiskQuota;
 import io.grapevine.coordination.machine.DiskRoom;
 import io.grapevine.coordination.machine.FileFolder;
@@ -12,6 +11,7 @@ import io.grapevine.job.WorkType;
 import io.grapevine.limits.BoundedMap;
 import java.util.Collections;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 
@@ -24,9 +24,10 @@ import java.util.function.LongSupplier;
  * that finds the disk full all the same is handed back, and its job gets more room. It may be
  * writing without end, so it gets that only once, and holds up no other job.
  *
- * <p>Runs that would each fit can still fill the disk together. So a further run of a type starts only
- * if there is space for the payloads and results of all of them. If they fill the disk all the same,
- * the type runs one job at a time until one has succeeded and so has shown its size. Thread-safe.
+ * <p>Runs that would each fit can still fill the disk together. So a further run of a type starts
+ * only if there is space for the payloads and results of all of them. If they fill the disk all the
+ * same, the type runs one job at a time until one has succeeded and so has shown its size.
+ * Thread-safe.
  */
 final class OwnResults {
   private static final int MAX_JOBS = 10_000;
@@ -105,7 +106,7 @@ final class OwnResults {
   }
 
   void succeeded(WorkType type, Content result) {
- crowded.remove(type);
+    crowded.remove(type);
     DiskQuota quota = folder.quota();
     // A result that can never fit must not make the next jobs wait for as much.
     if (result.hasBlobs() && quota.spaceLeft() + quota.reclaimer().expiringBytes() >= 0) {

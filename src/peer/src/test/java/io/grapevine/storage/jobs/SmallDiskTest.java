@@ -1,26 +1,26 @@
 package io.grapevine.storage.jobs;
 
-import io.grapevine.coordination.JobTrees.Counts;
-import io.grapevine.job.JobSpec;
-import io.grapevine.testing.JobSamples;
 import static io.grapevine.storage.jobs.SmallDiskWorld.OTHER_SPLIT;
 import static io.grapevine.storage.jobs.SmallDiskWorld.SPACE;
 import static io.grapevine.storage.jobs.SmallDiskWorld.SPLIT;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.coordination.JobTrees.Counts;
 import io.grapevine.coordination.TreeOrder;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.job.WorkType;
 import io.grapevine.scheduler.StalledTrees;
 import io.grapevine.storage.jobs.SmallDiskWorld.Plan;
+import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Randomised;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -137,7 +137,9 @@ class SmallDiskTest {
 
       world.runUntilEnded(List.of(batch));
 
-      assertThat(world.store.trees().counts(batch)).returns(3, Counts::succeeded).returns(1, Counts::failed);
+      assertThat(world.store.trees().counts(batch))
+          .returns(3, Counts::succeeded)
+          .returns(1, Counts::failed);
       JobId retry = world.retry(batch);
       world.runUntil(() -> world.store.trees().counts(retry).succeeded() == 3);
       JobId again = world.store.trees().firstUnfinished(retry).orElseThrow();
@@ -147,7 +149,8 @@ class SmallDiskTest {
     }
   }
 
-  @Test void newerTreeNamesTheOlderOneAndHoldsUpNoPlainJobInItsLane() throws IOException {
+  @Test
+  void newerTreeNamesTheOlderOneAndHoldsUpNoPlainJobInItsLane() throws IOException {
     try (var world = new SmallDiskWorld(directory, true, 1, 128 << 20)) {
       var nowhere = new Plan(new WorkType("nowhere"), 1, 1, List.of(), JobOptions.DEFAULTS);
       JobId stuck = world.submit("ada", video(1, nowhere)).orElseThrow();
@@ -172,12 +175,20 @@ class SmallDiskTest {
       world.runUntilEnded(List.of(giant));
 
       // The child of a parent that does not lead, like that of a second batch.
-      var item = new JobSpec(JobSamples.job(1), SPLIT, JobSamples.content(""), JobSamples.OPTIONS, JobSamples.job(2), "ada");
+      var item =
+          new JobSpec(
+              JobSamples.job(1),
+              SPLIT,
+              JobSamples.content(""),
+              JobSamples.OPTIONS,
+              JobSamples.job(2),
+              "ada");
       assertThat(world.store.treeOrder().waitOf(item)).isEmpty();
     }
   }
 
-  @Test void oldestTreeGetsAConcurrencyKeyThatAPartOfANewerOneHolds() throws IOException {
+  @Test
+  void oldestTreeGetsAConcurrencyKeyThatAPartOfANewerOneHolds() throws IOException {
     try (var world = new SmallDiskWorld(directory, true, 2, 128 << 20)) {
       JobOptions gpu = JobOptions.builder().concurrency(new Concurrency("gpu", 1)).build();
       Plan tree = video(2, new Plan(SmallDiskWorld.CONVERT, 3, 7, List.of(), gpu));

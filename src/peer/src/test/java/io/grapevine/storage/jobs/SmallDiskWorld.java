@@ -184,7 +184,9 @@ final class SmallDiskWorld implements AutoCloseable {
   }
 
   JobId submitBatch(String client, List<Plan> items) {
-    Content list = ChildList.of(items.stream().map(it -> new Child(it.type(), payloadOf(it), it.options())).toList());
+    Content list =
+        ChildList.of(
+            items.stream().map(it -> new Child(it.type(), payloadOf(it), it.options())).toList());
     return submit(new JobRequest(SPLIT, list, JobOptions.DEFAULTS, client, null)).orElseThrow();
   }
 

@@ -1,11 +1,11 @@
 package io.grapevine.work.runner;
 
-import io.grapevine.coordination.machine.FileFolder;
 import static io.grapevine.testing.JobSamples.ECHO;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.machine.FakeDisk;
+import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.job.Content;
 import io.grapevine.job.WorkType;
 import io.grapevine.testing.JobSamples;
@@ -19,11 +19,11 @@ class OwnResultsTest {
 
   private final FakeDisk disk = new FakeDisk();
   private final FileFolder folder;
- private final OwnResults results;
+  private final OwnResults results;
 
   OwnResultsTest(@TempDir Path root) {
     folder = disk.open(root);
- results = new OwnResults(folder);
+    results = new OwnResults(folder);
     results.succeeded(ECHO, RESULT);
   }
 
@@ -77,7 +77,8 @@ class OwnResultsTest {
     assertThat(results.isOneTooMany(ECHO, RESULT, () -> 2)).isFalse();
   }
 
-  @Test void guessEvictsReleasedFilesButNoResults() {
+  @Test
+  void guessEvictsReleasedFilesButNoResults() {
     disk.released = SIZE;
     disk.oldResults = SIZE;
     assertThat(admits(1)).isTrue();
