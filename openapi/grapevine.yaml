@@ -3030,12 +3030,14 @@ components:
             does not run the job, and lists have it only for retrying jobs. A RUNNING job has it, and no progress, while the
             contact of its attempt is not HEARD.
         waitCause:
-          type: [string, "null"]
+          anyOf:
+            - type: string
+              x-extensible-enum:
+                [TIME, PREDECESSOR, CONCURRENCY_KEY, SILENT_WORKER, NO_WORKER, TOO_LARGE, BUSY, BETTER_WORKER, TURN, RETRY,
+                MISMATCH, OTHER_WORKER, QUARANTINE, THROTTLED, PAUSED, RATE_LIMIT, REQUESTER_FULL, DISK_FULL, RETAINED_RESULTS,
+                OLDER_SPLIT_JOB, STORE, BUCKET, SLOT]
+            - type: "null"
           description: The cause of that wait, for programs. It is null exactly when waitsFor is, whose wording may change.
-          x-extensible-enum:
-            [TIME, PREDECESSOR, CONCURRENCY_KEY, SILENT_WORKER, NO_WORKER, TOO_LARGE, BUSY, BETTER_WORKER, TURN, RETRY, MISMATCH,
-            OTHER_WORKER, QUARANTINE, THROTTLED, PAUSED, RATE_LIMIT, REQUESTER_FULL, DISK_FULL, RETAINED_RESULTS, OLDER_SPLIT_JOB,
-            STORE, BUCKET, SLOT, null]
           example: gpu-box is busy until about 14:05 CET. 3 such jobs wait.
         progress:
           anyOf: [{$ref: "#/components/schemas/Progress"}, {type: "null"}]
