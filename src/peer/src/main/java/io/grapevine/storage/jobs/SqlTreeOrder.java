@@ -108,7 +108,7 @@ final class SqlTreeOrder implements TreeOrder {
   SqlTreeOrder(Database database, SqlJobFiles files) {
     this.database = database;
     this.files = files;
-    this.sql = database.statements(SqlJobTrees.class, "trees.sql");
+    this.sql = database.statements(SqlTreeOrder.class, "order.sql");
   }
 
   private static <K, V> Map<K, V> boundedMap() {

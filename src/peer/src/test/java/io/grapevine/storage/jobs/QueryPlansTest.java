@@ -113,6 +113,10 @@ class QueryPlansTest {
           .noneMatch(SCAN.asPredicate().or(WHOLE_STATE.asPredicate()))
           .filteredOn(SORT.asPredicate())
           .hasSize(1);
+      // This one sorts only the chosen jobs.
+      statements.remove(tables.sql("lock_chosen").text());
+      assertThat(plan(database, tables.sql("lock_chosen").text()))
+          .noneMatch(SCAN.asPredicate().or(WHOLE_STATE.asPredicate()));
       // This one reads only the dead jobs.
       assertThat(plan(database, tables.sql("count_dead").text()).getFirst())
           .endsWith("INDEX jobs_listed (<expr>=?)");
@@ -152,6 +156,7 @@ class QueryPlansTest {
       strings = {
         "files.sql",
         "trees.sql",
+        "order.sql",
         "queues.sql",
         "schedules.sql",
         "/io/grapevine/storage/sql/blobs.sql"
@@ -288,7 +293,7 @@ class QueryPlansTest {
           .filter(
               name ->
                   !name.matches(
-                      "version|readable|not_needed_by_retry|is_mine|uncounted_parents|select_ended|uses|histories|in_an_hour|usable|lock_present|unused"))
+                      "version|readable|not_needed_by_retry|is_mine|uncounted_parents|select_ended|uses|histories|in_an_hour|usable|lock_present|unused|order_columns|is_released|parent_is_out_of_space"))
           .toList();
     }
   }
