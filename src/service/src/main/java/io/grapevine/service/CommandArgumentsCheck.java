@@ -1,9 +1,5 @@
 package io.grapevine.service;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -14,8 +10,6 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
-import org.springframework.boot.origin.PropertySourceOrigin;
-import org.springframework.boot.origin.TextResourceOrigin;
 import org.springframework.core.env.Environment;
 
 /**
@@ -50,35 +44,11 @@ final class CommandArgumentsCheck {
           argument.getName()
               + " has a ${...} that Spring would replace. Write \\${ to leave it to the shell.");
     }
-    return isChangedByYaml(argument)
-        ? Optional.of(argument.getName() + " would be changed by YAML. Put it in quotes.")
-        : Optional.empty();
-  }
-
-  /** YAML 1.1 reads 16:9 as 969, off as false, and null as nothing, but leaves -9 as it is. */
-  private static boolean isChangedByYaml(ConfigurationProperty argument) {
-    String value = argument.getValue().toString();
-    if ((argument.getValue() instanceof CharSequence && !value.isEmpty())
-        || !(argument.getOrigin() instanceof PropertySourceOrigin source
-            && source.getOrigin() instanceof TextResourceOrigin origin)
-        || origin.getResource() == null
-        || origin.getLocation() == null) {
-      return false;
-    }
-    try {
-      String line =
-          origin
-              .getResource()
-              .getContentAsString(UTF_8)
-              .lines()
-              .skip(origin.getLocation().getLine())
-              .findFirst()
-              .orElse("");
-      return !line.matches(
-          ".{%s}%s([\\s,\\]'\"].*)?"
-              .formatted(origin.getLocation().getColumn(), Pattern.quote(value)));
-    } catch (IOException unreadable) {
-      throw new UncheckedIOException(unreadable);
-    }
+    // YAML 1.1 reads 16:9 as 969, and off as false.
+    return argument.getValue() instanceof CharSequence
+        ? Optional.empty()
+        : Optional.of(
+            argument.getName()
+                + " is not a string, so YAML may have changed it. Put it in quotes.");
   }
 }

@@ -15,6 +15,7 @@ import io.grapevine.work.http.HttpEndpoint;
 import io.grapevine.work.http.HttpForwardHandler;
 import io.grapevine.work.http.HttpUrl;
 import java.net.URI;
+import java.nio.file.Path;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -66,7 +67,8 @@ class EndpointConfiguration {
                     new CommandHandler(
                         new WorkType(one.getKey()),
                         one.getValue().arguments(),
-                        one.getValue().concurrency()))
+                        one.getValue().concurrency(),
+                        Path.of("").toAbsolutePath()))
             .toList();
   }
 

@@ -78,10 +78,9 @@ public class SettingsCheckTest {
         "16:9, in quotes",
         "off, in quotes",
         "1.10, in quotes",
-        "null, in quotes",
         "'${GAIN:-6}', to the shell",
         "'\\${GAIN:-6}',",
-        "-9,",
+        "-9, in quotes",
         "'16:9',",
         "'',"
       })

@@ -12,6 +12,7 @@ import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.DamagedDataException;
+import io.grapevine.job.data.Digest;
 import io.grapevine.job.data.WellFormedText;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
@@ -36,6 +37,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -52,6 +54,10 @@ import org.springframework.http.MediaTypeFactory;
  * <p>{@code $GRAPEVINE_FILES} is the attempt's {@link Workspace}. If the payload is JSON with
  * files, it has their paths, all within that folder. There is no shell, and of all that a submitter
  * sends, only a short suffix of letters and digits can become part of an argument.
+ *
+ * <p>The program runs in a new, empty folder within the workspace, so that two jobs never see each
+ * other's scratch files. Relative paths of the program and of its files are therefore made absolute
+ * once, and {@code $GRAPEVINE_START_DIR} names the directory in which the worker was started.
  */
 public final class CommandHandler implements ReadinessReporter {
   /** After a command could not be started, the worker takes no such job for this time. */
@@ -84,6 +90,8 @@ public final class CommandHandler implements ReadinessReporter {
       Pattern.compile(
           "(?i)^(?=\\S).*(error|exception|fatal|panic|invalid|cannot|no such|not found|denied)");
 
+  private static final Pattern PLACEHOLDER = Pattern.compile("\\{(input|output)}");
+
   /** The suffix of a submitted file, as far as it may become part of an argument. */
   private static final Pattern SUFFIX = Pattern.compile("(?<=.)\\.[A-Za-z0-9]{1,10}\\z");
 
@@ -93,32 +101,67 @@ public final class CommandHandler implements ReadinessReporter {
   private final Set<Integer> busySlots = ConcurrentHashMap.newKeySet();
   private final List<String> arguments;
   private final int concurrency;
+  private final Path startDirectory;
   private final AtomicBoolean isSearching = new AtomicBoolean();
   private volatile boolean isMissing;
   private volatile Fault fault = new Fault("", System.nanoTime());
+
+  /**
+   * The files of one attempt.
+   *
+   * @param input the file with the payload, which is alone in its folder
+   * @param working the empty folder in which the program starts
+   */
+  private record Layout(Path input, Digest inputDigest, Path working) {}
 
   /** Why the command could not be started, and when to try again, by {@link System#nanoTime}. */
   private record Fault(String reason, long until) {}
 
   /**
+   * @param startDirectory the absolute path against which relative paths are resolved
    * @throws IllegalArgumentException if the program is not installed
    */
-  public CommandHandler(WorkType type, List<String> arguments, int concurrency) {
-    if (arguments.isEmpty() || !isProgram(arguments.getFirst())) {
+  public CommandHandler(
+      WorkType type, List<String> arguments, int concurrency, Path startDirectory) {
+    Optional<Path> program =
+        arguments.isEmpty() ? Optional.empty() : findProgram(arguments.getFirst(), startDirectory);
+    if (program.isEmpty()) {
       throw new IllegalArgumentException(
           "the program of %s was not found. Install it, or give its full path as the first argument."
               .formatted(type));
     }
+    List<String> absolute = new ArrayList<>(List.of(program.get().toString()));
+    List<String> paths = new ArrayList<>(absolute);
+    for (String argument : arguments.subList(1, arguments.size())) {
+      File file = new File(startDirectory.toFile(), argument);
+      boolean isRelativeFile =
+          !new File(argument).isAbsolute()
+              && !PLACEHOLDER.matcher(argument).find()
+              && file.isFile();
+      absolute.add(isRelativeFile ? file.getPath() : argument);
+      if (isRelativeFile) {
+        paths.add(file.getPath());
+      }
+    }
+    // The other arguments may hold secrets.
+    LOG.info("The command of {} uses the paths {}", type, paths);
     this.type = type;
-    this.arguments = List.copyOf(arguments);
+    this.arguments = List.copyOf(absolute);
     this.concurrency = concurrency;
+    this.startDirectory = startDirectory;
+  }
+
+  /** Symlinks stay, since a virtual environment's Python finds its packages by its own path. */
+  private static Optional<Path> findProgram(String name, Path directory) {
+    String path = name.contains(File.separator) ? "" : System.getenv().getOrDefault("PATH", "");
+    return Arrays.stream(path.split(File.pathSeparator, -1))
+        .map(folder -> directory.resolve(folder).resolve(name))
+        .filter(file -> Files.isRegularFile(file) && Files.isExecutable(file))
+        .findFirst();
   }
 
   private static boolean isProgram(String name) {
-    String path = name.contains(File.separator) ? "" : System.getenv().getOrDefault("PATH", "");
-    return Arrays.stream(path.split(File.pathSeparator, -1))
-        .map(folder -> Path.of(folder).resolve(name))
-        .anyMatch(file -> Files.isRegularFile(file) && Files.isExecutable(file));
+    return findProgram(name, Path.of("")).isPresent();
   }
 
   @Override
@@ -129,7 +172,11 @@ public final class CommandHandler implements ReadinessReporter {
   /** The arguments are left out, since they may have secrets. */
   @Override
   public String description() {
-    return "Runs %s on the payload.".formatted(Path.of(arguments.getFirst()).getFileName());
+    return "Runs %s on the payload.".formatted(programName());
+  }
+
+  private String programName() {
+    return new File(arguments.getFirst()).getName();
   }
 
   @Override
@@ -198,11 +245,16 @@ public final class CommandHandler implements ReadinessReporter {
   }
 
   private WorkResult run(WorkContext job, int slot) throws InterruptedException {
-    Path input = layOutInput(job);
+    Layout layout = layOut(job);
+    Path input = layout.input();
     Path output = input.resolveSibling("output" + suffixOf("output").orElse(""));
     try {
-      await(start(input, output, slot, job), job);
+      await(start(layout, output, slot, job), job);
       requireNoFurtherOutputs(input, output);
+      if (suffixOf("output").isEmpty()) {
+        requireUnchangedInput(layout, job);
+        requireNoFileIn(layout.working());
+      }
       if (!Files.isRegularFile(output)) {
         throw WorkFailedException.retryable(
             "The command exited with code 0, but wrote no file to {output}.");
@@ -219,20 +271,56 @@ public final class CommandHandler implements ReadinessReporter {
    * A playlist would otherwise succeed without its segments, and {@code gzip {input}} with nothing.
    * Beside a result that is not empty, a file that is named after the input is taken for its index.
    */
-  private static void requireNoFurtherOutputs(Path input, Path output) throws IOException {
+  private void requireNoFurtherOutputs(Path input, Path output) throws IOException {
     boolean hasResult = output.toFile().length() > 0;
     try (DirectoryStream<Path> files = Files.newDirectoryStream(output.resolveSibling(""))) {
       for (Path file : files) {
         String name = file.toFile().getName();
-        if (!file.equals(input)
-            && !file.equals(output)
-            && !(hasResult && name.startsWith("input"))) {
-          throw WorkFailedException.permanent(
-              "The command has left %s beside its result, which is only its stdout or {output}. Let it write other files into $GRAPEVINE_FILES, and pack those that you need into an archive."
-                  .formatted(name));
+        if (file.equals(input) || file.equals(output) || (hasResult && name.startsWith("input"))) {
+          continue;
         }
+        String outputName = output.toFile().getName();
+        if (name.startsWith(outputName + ".") && !Files.exists(output)) {
+          throw WorkFailedException.permanent(
+              "The program has added the suffix %1$s to {output}. Write the command as: sh -c '%2$s \"$0\" result && mv result%1$s \"$1\"' {input} {output}%1$s"
+                  .formatted(name.substring(outputName.length()), programName()));
+        }
+        throw WorkFailedException.permanent(
+            "The command has left %s beside its result, which is only its stdout or {output}. Let it write other files into its working directory, and move the one that you need to {output}, or pack several into {output}.tar."
+                .formatted(name));
       }
     }
+  }
+
+  private void requireUnchangedInput(Layout layout, WorkContext job) throws IOException {
+    if (suffixOf("input").isPresent()
+        && !(Files.isRegularFile(layout.input())
+            && job.workspace().read(layout.input()).digest().equals(layout.inputDigest()))) {
+      throw WorkFailedException.permanent(
+          "The command has changed or removed {input}, but its result is only its stdout. Let a program that works in place change a copy, as in: sh -c 'cp \"$0\" \"$1\" && %s \"$1\"' {input} {output}%s"
+              .formatted(programName(), suffixOfFile(layout.input())));
+    }
+  }
+
+  private void requireNoFileIn(Path working) throws IOException {
+    try (Stream<Path> files =
+        Files.find(working, Integer.MAX_VALUE, (_, it) -> !it.isDirectory())) {
+      Path left = files.findFirst().map(working::relativize).orElse(null);
+      if (left != null) {
+        throw WorkFailedException.permanent(
+            "The command has left %1$s in its working directory, but its result is only its stdout. To return that file, write: sh -c '%2$s \"$0\" && mv %1$s \"$1\"' {input} {output}%3$s . To keep stdout and discard such files, write: sh -c '%2$s \"$0\" >\"$1\"' {input} {output}"
+                .formatted(left, programName(), suffixOfFile(left)));
+      }
+    }
+  }
+
+  private static String suffixOfFile(Path file) {
+    return SUFFIX
+        .matcher(file.toFile().getName())
+        .results()
+        .findFirst()
+        .map(MatchResult::group)
+        .orElse("");
   }
 
   /**
@@ -257,8 +345,11 @@ public final class CommandHandler implements ReadinessReporter {
         .orElseGet(() -> Content.of(mediaType, blob));
   }
 
-  private Process start(Path input, Path output, int slot, WorkContext job) {
-    ProcessBuilder command = command(input, job);
+  private Process start(Layout layout, Path output, int slot, WorkContext job) {
+    Path input = layout.input();
+    ProcessBuilder command = command(input, job).directory(layout.working().toFile());
+    command.environment().put("PWD", layout.working().toString());
+    command.environment().put("GRAPEVINE_START_DIR", startDirectory.toString());
     command.environment().put("GRAPEVINE_SLOT", Integer.toString(slot));
     if (suffixOf("input").isEmpty()) {
       command.redirectInput(input.toFile());
@@ -280,8 +371,7 @@ public final class CommandHandler implements ReadinessReporter {
     }
   }
 
-  /** Returns the file with the payload, which is alone in its folder. */
-  private Path layOutInput(WorkContext job) {
+  private Layout layOut(WorkContext job) {
     Content payload = FilePlaces.unwrapLoneFile(job.payload());
     Workspace workspace = job.workspace();
     String name = inputName(payload) + suffixOf("input").orElse("");
@@ -290,7 +380,9 @@ public final class CommandHandler implements ReadinessReporter {
           payload.isComposite()
               ? job.blobs().write(out -> FilePlaces.save(payload, workspace::layOut, out))
               : new Blob(payload.bytes(), payload.digest());
-      return workspace.layOut(List.of(new FileEntry("", name, Content.BINARY, bytes))).getFirst();
+      Path input =
+          workspace.layOut(List.of(new FileEntry("", name, Content.BINARY, bytes))).getFirst();
+      return new Layout(input, bytes.digest(), Files.createTempDirectory(job.folder(), "work-"));
     } catch (IOException failed) {
       throw notStarted(failed, job);
     } catch (IllegalArgumentException misplaced) {

@@ -21,6 +21,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.FutureTask;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -110,6 +112,70 @@ class CommandHandlerTest {
   void filesBesideTheResultFailTheJobRatherThanGetLost(String script, String name) {
     assertThatThrownBy(() -> handler("sh", "-c", script).run(job))
         .hasMessageContaining("has left " + name);
+  }
+
+  @Test
+  void commandRunsInAnEmptyFolderOfItsOwnAndLearnsWhereTheWorkerWasStarted() throws Exception {
+    String script = "ls -A; pwd; echo $GRAPEVINE_START_DIR";
+
+    List<Path> paths = textOf(handler("sh", "-c", script).run(job)).lines().map(Path::of).toList();
+
+    assertThat(paths).hasSize(2).endsWith(folder);
+    assertThat(paths.getFirst()).hasParentRaw(job.folder());
+  }
+
+  @Test
+  void programAndWholeArgumentsThatNameFilesBecomeAbsoluteWithoutResolvingSymlinks()
+      throws Exception {
+    Files.createSymbolicLink(folder.resolve("shell"), Path.of("/bin/sh"));
+    Files.createSymbolicLink(
+        folder.resolve("link.sh"), Files.writeString(folder.resolve("a.sh"), "echo $0 $*"));
+    Files.createDirectory(folder.resolve("lib"));
+
+    WorkResult result = handler("./shell", "link.sh", "--file=a.sh", "lib", "absent", "").run(job);
+
+    assertThat(textOf(result)).isEqualTo(folder.resolve("link.sh") + " --file=a.sh lib absent\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "printf X | dd of=$0 conv=notrunc, has changed or removed {input}",
+    "rm $0; echo done, has changed or removed {input}",
+    "mkdir out; touch out/page.pdf; echo done, has left out/page.pdf in its working directory"
+  })
+  void commandWithoutOutputFailsIfItsRealResultWouldBeDeleted(String script, String error) {
+    assertThatThrownBy(() -> handler("sh", "-c", script, "{input}").run(job))
+        .hasMessageContaining(error);
+  }
+
+  @Test
+  void commandWithOutputMayChangeItsInputAndLeaveScratchFiles() throws Exception {
+    String script = "cp $0 scratch; cp scratch $1; rm $0";
+
+    assertThat(textOf(handler("sh", "-c", script, "{input}", "{output}").run(job)))
+        .isEqualTo(PAYLOAD);
+  }
+
+  /** Each program does what Tesseract, mogrify or pdflatex does. */
+  @ParameterizedTest
+  @ValueSource(strings = {"echo text >$2.txt", "echo text >$1", "echo text >page.pdf"})
+  void commandThatAnErrorAdvisesWorks(String script) throws Exception {
+    Path program = Files.writeString(folder.resolve("program"), "#!/bin/sh\n" + script);
+    assertThat(program.toFile().setExecutable(true)).isTrue();
+    CommandHandler naive =
+        script.contains("$2")
+            ? handler("./program", "{input}", "{output}")
+            : handler("./program", "{input}");
+    String error =
+        catchThrowableOfType(WorkFailedException.class, () -> naive.run(job)).failure().detail();
+
+    Matcher advice = Pattern.compile("sh -c '(.*?)' \\{input} (\\S+)").matcher(error);
+    assertThat(advice.find()).as(error).isTrue();
+    String advised = advice.group(1).replace("program", program.toString());
+    WorkResult result =
+        handler("sh", "-c", advised, "{input}", advice.group(2)).run(TestContext.of(PAYLOAD));
+
+    assertThat(textOf(result)).isEqualTo("text\n");
   }
 
   @Test
@@ -220,6 +286,6 @@ class CommandHandlerTest {
   }
 
   private CommandHandler handler(String... arguments) {
-    return new CommandHandler(new WorkType("test"), List.of(arguments), 1);
+    return new CommandHandler(new WorkType("test"), List.of(arguments), 1, folder);
   }
 }
