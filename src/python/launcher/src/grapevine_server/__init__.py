@@ -25,9 +25,10 @@ def main() -> None:
 
     arguments = sys.argv[1:]
     options = [*JAVA_OPTIONS]
-    # Without a command the jar runs `serve`. Other commands end too soon for the C2 compiler to pay off.
+    # Without a command the jar runs `serve`.
     is_peer = not arguments or arguments[0].startswith("-") or arguments[0] in ("serve", "work")
-    if not is_peer:
+    # Most commands end too soon for the C2 compiler to pay off, but only it has an intrinsic for SHA-256.
+    if not is_peer and arguments[0] not in ("map", "submit", "result"):
         options.append("-XX:TieredStopAtLevel=1")
     if arguments[:1] == ["work"]:
         # By default the heap begins at a share of the machine's memory, which the tasks need more.
