@@ -451,6 +451,35 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /api/v1/jobs/finished:
+    post:
+      operationId: findFinishedJobs
+      tags: [jobs]
+      summary: Ask which of many jobs have finished
+      description: >-
+        Polling this follows up to 1 000 jobs on one connection. The answer has the first 50 of them that have finished or
+        are missing, so call again at once without those. It changes nothing, and does not wait.
+      security: [{key: [read]}]
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/JobIds"}
+        required: true
+      responses:
+        "200":
+          description: The finished jobs.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/FinishedJobs"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "413": {$ref: "#/components/responses/ContentTooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/jobs/events:
     get:
       operationId: followJobs
@@ -3217,6 +3246,28 @@ components:
           description: Why there is no result. Of an attempt, only if no other worker tries.
       required: [at, kind, sequence]
 
+    JobIds:
+      type: object
+      description: The jobs to look at.
+      properties:
+        ids: {type: array, maxItems: 1000, items: {type: string, format: uuid}}
+      required: [ids]
+      additionalProperties: false
+      example: {ids: ["01a2cf58-425f-72bb-a40b-1e45c6634f66"]}
+    FinishedJobs:
+      type: object
+      description: Jobs that have finished, in the order of the request.
+      properties:
+        items:
+          type: array
+          description: Each job as getJob shows it.
+          items: {$ref: "#/components/schemas/Job"}
+        missing:
+          type: array
+          description: The ids of jobs that the store does not have, or that have finished and belong to another client.
+          items: {type: string, format: uuid}
+      required: [items, missing]
+      example: {items: [], missing: ["01a2cf58-425f-72bb-a40b-1e45c6634f66"]}
     JobPage:
       type: object
       description: Jobs, the newest first.

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -78,6 +79,26 @@ class BulkTest {
     assertThat(ids(answer))
         .map(id -> result(id).asInt())
         .isEqualTo(IntStream.range(0, 20).boxed().toList());
+  }
+
+  @Test
+  void finishedJobsAreShownOnlyToTheirClientAndUnfinishedOnesAreLeftOut() {
+    List<String> ids = ids(expect(202, post("ada", "jobs/bulk", bulk(List.of(ECHO, LATER)))));
+    var _ = result(ids.getFirst());
+    String unknown = UUID.randomUUID().toString();
+    String body = "{'ids':['%s','%s','%s']}".formatted(ids.getFirst(), ids.getLast(), unknown);
+
+    JsonNode own = expect(200, post("ada", "jobs/finished", body));
+    JsonNode foreign = expect(200, post("bob", "jobs/finished", body));
+
+    assertThat(SCHEMAS.errors("FinishedJobs", own.toString())).isEmpty();
+    assertThat(ids(own)).containsExactly(ids.getFirst());
+    assertThat(own.path("missing")).map(JsonNode::asString).containsExactly(unknown);
+    assertThat(ids(foreign)).isEmpty();
+    assertThat(foreign.path("missing"))
+        .map(JsonNode::asString)
+        .containsExactly(ids.getFirst(), unknown);
+    expect(400, post("ada", "jobs/finished", "{'ids':['seven']}"));
   }
 
   @Test

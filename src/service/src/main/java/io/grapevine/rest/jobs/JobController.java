@@ -6,6 +6,7 @@ import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
@@ -19,12 +20,17 @@ import io.grapevine.rest.model.JobSubmission;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.model.SubmissionView;
+import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.rest.problem.ValidationErrors;
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
 import jakarta.validation.constraints.NotNull;
 import jakarta.validation.constraints.Size;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +53,9 @@ import org.springframework.web.bind.annotation.RestController;
 @RequestMapping(path = JobController.PATH, produces = MediaType.APPLICATION_JSON_VALUE)
 final class JobController {
   static final String PATH = "/api/v1/jobs";
+
+  /** Each job may have a result of 64 KiB, so this bounds the size of an answer. */
+  private static final int MAX_FINISHED = 50;
 
   private final CoordinationService service;
   private final JobReader store;
@@ -121,6 +130,47 @@ final class JobController {
       }
     }
   }
+
+  /** Lets a client follow many jobs on one connection. It reads only those that have ended. */
+  @PostMapping(path = "/finished", consumes = MediaType.APPLICATION_JSON_VALUE)
+  @Requires(AccessLevel.READ)
+  Finished findFinished(@RequestBody Ids body, Caller caller) {
+    List<JobId> ids =
+        body.ids().stream().map(it -> JobId.parse(it).orElseThrow()).distinct().toList();
+    Set<JobId> unfinished = store.unfinishedAmong(ids);
+    Finished answer = new Finished(new ArrayList<>(), new ArrayList<>());
+    for (JobId id :
+        ids.stream().filter(it -> !unfinished.contains(it)).limit(MAX_FINISHED).toList()) {
+      Job job = store.find(id).filter(found -> caller.mayUse(found.spec())).orElse(null);
+      if (job == null) {
+        answer.missing().add(id.toString());
+      } else if (job.status().isFinal()) {
+        answer.items().add(views.full(job));
+      }
+    }
+    return answer;
+  }
+
+  record Ids(@NotNull(message = "is required") List<String> ids) implements RequestRecord {
+    @Override
+    public void check(Errors errors) {
+      if (ids != null
+          && (ids.size() > BulkSubmission.MAX_JOBS
+              || !ids.stream().allMatch(it -> it != null && JobId.parse(it).isPresent()))) {
+        errors.add("must be at most 1000 job ids", "ids");
+      }
+    }
+
+    @Override
+    public ProblemException refusal(List<PayloadError> errors) {
+      return ProblemException.of(
+          ProblemType.INVALID_REQUEST,
+          "The body has one member, ids, which is an array.",
+          ValidationErrors.shown("", errors));
+    }
+  }
+
+  record Finished(List<JobView> items, List<String> missing) {}
 
   @GetMapping
   @Requires(AccessLevel.READ)
