@@ -2,12 +2,12 @@ package io.grapevine.cli;
 
 import io.grapevine.coordination.machine.Disk;
 import io.grapevine.job.data.DamagedDataException;
-import io.grapevine.job.data.Digest;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.DigestInputStream;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -35,9 +35,9 @@ final class Download extends InputStream {
 
   /** Writes a stream to a new file, checks its SHA-256 against a hexadecimal one, and syncs it. */
   static void save(InputStream source, String digest, Path file) throws IOException {
-    try (var bytes = new DigestInputStream(source, Digest.sha256())) {
-      Files.copy(bytes, file);
-      if (!Digest.ofDigest(bytes.getMessageDigest().digest()).hex().equals(digest)) {
+    try (source;
+        OutputStream target = Files.newOutputStream(file, StandardOpenOption.CREATE_NEW)) {
+      if (!Upload.copy(source, target).hex().equals(digest)) {
         throw new DamagedDataException("The download is damaged. Try again.");
       }
     }

@@ -8,6 +8,7 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -28,9 +29,9 @@ import java.util.stream.Stream;
  *
  * @param name the relative path of the file, such as {@code talks/a.wav}
  * @param stem the relative path of its result without a suffix, such as {@code talks/a}
- * @param bareName the same for a result that is a folder or has no suffix
+ * @param folderName the same for a result that is a folder
  */
-record MapInput(Path file, long size, String name, String stem, String bareName) {
+record MapInput(Path file, long size, String name, String stem, String folderName) {
   private static final Pattern SUFFIX = Pattern.compile("(?<=[^/])\\.[^./\\s]+\\z");
 
   /**
@@ -54,8 +55,11 @@ record MapInput(Path file, long size, String name, String stem, String bareName)
               ? Path.of("")
               : nameOf(path.normalize(), terminal.folder());
       for (Path file : filesIn(root, terminal)) {
+        // Names that cannot be decoded would all look alike, so they are shown with escapes.
         String name =
-            prefix.resolve(root.relativize(file)).toString().replace(File.separatorChar, '/');
+            isDecodable(file)
+                ? prefix.resolve(root.relativize(file)).toString().replace(File.separatorChar, '/')
+                : file.toUri().getRawPath();
         Path other = requireNonNullElse(files.put(name, file), file);
         require(
             other.equals(file),
@@ -65,6 +69,15 @@ record MapInput(Path file, long size, String name, String stem, String bareName)
     }
     require(!files.isEmpty(), "There are no files to work on. Name a folder that has some.");
     return files;
+  }
+
+  /** Whether the path's bytes are text in the locale's encoding. */
+  static boolean isDecodable(Path file) {
+    try {
+      return Path.of(file.toString()).equals(file);
+    } catch (InvalidPathException _) {
+      return false;
+    }
   }
 
   private static Path nameOf(Path path, Path workingDirectory) {
@@ -151,7 +164,7 @@ record MapInput(Path file, long size, String name, String stem, String bareName)
           boolean hasShortName =
               journal.find(name).stream()
                   .flatMap(it -> it.written().keySet().stream())
-                  .anyMatch(it -> !it.startsWith(name + ".") && !it.startsWith(name + "/"));
+                  .anyMatch(it -> !(it + ".").startsWith(name + ".") && !it.startsWith(name + "/"));
           boolean isShared = !hasShortName && uses.getOrDefault(folded(withoutSuffix(name)), 0) > 1;
           String stem = isShared ? name : withoutSuffix(name);
           inputs.add(
@@ -165,8 +178,9 @@ record MapInput(Path file, long size, String name, String stem, String bareName)
     return inputs;
   }
 
+  /** Without a suffix it keeps the whole name, or access.log.1 would become access.log. */
   String resultWith(String suffix) {
-    return suffix.isEmpty() ? bareName : stem + suffix;
+    return suffix.isEmpty() ? name : stem + suffix;
   }
 
   static String withoutSuffix(String name) {

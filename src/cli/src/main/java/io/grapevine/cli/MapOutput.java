@@ -50,7 +50,7 @@ final class MapOutput {
   private final PeerClient peer;
   private final Path folder;
   private final MapJournal journal;
-  private final Semaphore downloads = new Semaphore(16, true);
+  private final Semaphore downloads = new Semaphore(5, true);
 
   /** A file to be saved. Its stream opens no connection until it is read. */
   private record Output(String path, String digest, InputStream bytes) {}
@@ -91,7 +91,7 @@ final class MapOutput {
                       input.resultWith(suffixOf(result, input)),
                       text(result, "digest"),
                       download(path + "/result")))
-              : filesOf(path, input.bareName() + "/");
+              : filesOf(path, input.folderName() + "/");
       for (Output output : outputs) {
         Path draft = journal.newDraft();
         drafts.put(draft, output);
@@ -101,7 +101,7 @@ final class MapOutput {
       // An empty list of files is plain JSON. A single file may be another format, and deletes
       // nothing.
       if (result.has("files") ? isFolder : Content.isJson(text(result, "mediaType"))) {
-        deleteEarlier(folder.resolve(input.bareName()), saved.keySet(), entry);
+        deleteEarlier(folder.resolve(input.folderName()), saved.keySet(), entry);
       }
       for (Path parent :
           saved.keySet().stream()

@@ -37,6 +37,9 @@ import tools.jackson.databind.node.MissingNode;
  * restarted, and a program of another user may have its old port.
  */
 final class PeerClient {
+  /** The size of the pieces in which files are read, sent and received. */
+  static final int BUFFER_BYTES = 128 << 10;
+
   private static final String URL = "GRAPEVINE_URL";
   private static final String KEY = "GRAPEVINE_KEY";
   private static final int TIMEOUT_SECONDS = 60;
@@ -227,6 +230,8 @@ final class PeerClient {
 
   private synchronized HttpClient http() {
     if (http == null) {
+      // The client has no option for this, and its default of 16 KiB makes large files slow.
+      System.setProperty("jdk.httpclient.bufsize", Integer.toString(BUFFER_BYTES));
       http =
           HttpClient.newBuilder()
               .version(HttpClient.Version.HTTP_1_1)

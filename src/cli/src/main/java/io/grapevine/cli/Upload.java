@@ -20,7 +20,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
-import java.security.DigestInputStream;
+import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -133,7 +133,7 @@ record Upload(Terminal terminal, PeerClient peer, ProgressBar bar, Map<Path, Dig
     if (digest == null) {
       try (var reading = new ProgressBar(terminal, "Reading")) {
         reading.expect(Files.size(file));
-        digest = digestOf(reading.track(Files.newInputStream(file)));
+        digest = copy(reading.track(Files.newInputStream(file)), OutputStream.nullOutputStream());
       }
     }
     var missing = peer.call("/files/missing", json("{\"digests\":[\"%s\"]}".formatted(digest)));
@@ -141,14 +141,20 @@ record Upload(Terminal terminal, PeerClient peer, ProgressBar bar, Map<Path, Dig
   }
 
   static Digest digestOf(Path file) throws IOException {
-    return digestOf(Files.newInputStream(file));
+    return copy(Files.newInputStream(file), OutputStream.nullOutputStream());
   }
 
-  private static Digest digestOf(InputStream source) throws IOException {
-    try (var bytes = new DigestInputStream(source, Digest.sha256())) {
-      bytes.transferTo(OutputStream.nullOutputStream());
-      return Digest.ofDigest(bytes.getMessageDigest().digest());
+  /** Copies a stream and closes it. Returns the digest of its bytes. */
+  static Digest copy(InputStream source, OutputStream target) throws IOException {
+    MessageDigest hash = Digest.sha256();
+    byte[] buffer = new byte[PeerClient.BUFFER_BYTES];
+    try (source) {
+      for (int count; (count = source.read(buffer)) >= 0; ) {
+        hash.update(buffer, 0, count);
+        target.write(buffer, 0, count);
+      }
     }
+    return Digest.ofDigest(hash.digest());
   }
 
   private BodyPublisher content(Path file) throws IOException {
