@@ -457,8 +457,8 @@ paths:
       tags: [jobs]
       summary: Ask which of many jobs have finished
       description: >-
-        Polling this follows up to 1 000 jobs on one connection. The answer has the first 50 of them that have finished or
-        are missing, so call again at once without those. It changes nothing, and does not wait.
+        Poll this to follow up to 1 000 jobs on one connection. The response lists at most 50 finished or missing jobs.
+        Leave those out of the next request. The call changes nothing, and does not wait.
       security: [{key: [read]}]
       requestBody:
         content:

@@ -18,9 +18,9 @@ from pathlib import Path
 
 import figures
 from dataflow import LINKS
-from distance import KB, MB, isolated_link, start_requester_and_worker
+from distance import JVM_OPTIONS, KB, MB, isolated_link, start_requester_and_worker
 from makespan import Program
-from support.peers import JAR, JAVA, QUICK_START
+from support.peers import JAR, JAVA
 from support.waiting import until
 
 SLOTS = 4
@@ -52,7 +52,7 @@ def start_grapevine(link, stack, options):
     """Returns the command that turns the folder `in` into `out`, and the directions to and from the worker."""
     compress = ["sh", "-c", 'gzip -1 <"$0" >"$1"', "{input}", "{output}.gz"]
     url = start_requester_and_worker(link, stack, "--type", "compress", "--concurrency", SLOTS, "--", *compress)
-    grapevine = ["env", f"GRAPEVINE_URL={url}", JAVA, *QUICK_START, "-jar", JAR]
+    grapevine = ["env", f"GRAPEVINE_URL={url}", JAVA, *JVM_OPTIONS, "-jar", JAR]
     return [*grapevine, "map", "compress", "in", "--save", "out"], link.down, link.up
 
 

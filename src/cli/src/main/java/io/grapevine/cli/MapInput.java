@@ -164,7 +164,11 @@ record MapInput(Path file, long size, String name, String stem, String folderNam
           boolean hasShortName =
               journal.find(name).stream()
                   .flatMap(it -> it.written().keySet().stream())
-                  .anyMatch(it -> !(it + ".").startsWith(name + ".") && !it.startsWith(name + "/"));
+                  .anyMatch(
+                      it ->
+                          !it.equals(name)
+                              && !it.startsWith(name + ".")
+                              && !it.startsWith(name + "/"));
           boolean isShared = !hasShortName && uses.getOrDefault(folded(withoutSuffix(name)), 0) > 1;
           String stem = isShared ? name : withoutSuffix(name);
           inputs.add(
@@ -178,9 +182,12 @@ record MapInput(Path file, long size, String name, String stem, String folderNam
     return inputs;
   }
 
-  /** Without a suffix it keeps the whole name, or access.log.1 would become access.log. */
+  /**
+   * A result without a suffix keeps the input's whole name, so that access.log.1 does not become
+   * access.log. A suffix is not doubled, so data.csv.gz may become data.csv.
+   */
   String resultWith(String suffix) {
-    return suffix.isEmpty() ? name : stem + suffix;
+    return suffix.isEmpty() ? name : stem.endsWith(suffix) ? stem : stem + suffix;
   }
 
   static String withoutSuffix(String name) {

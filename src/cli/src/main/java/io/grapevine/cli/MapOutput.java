@@ -50,7 +50,7 @@ final class MapOutput {
   private final PeerClient peer;
   private final Path folder;
   private final MapJournal journal;
-  private final Semaphore downloads = new Semaphore(5, true);
+  private final Semaphore downloads = new Semaphore(MapJobs.DOWNLOADS_AT_ONCE, true);
 
   /** A file to be saved. Its stream opens no connection until it is read. */
   private record Output(String path, String digest, InputStream bytes) {}
@@ -131,9 +131,8 @@ final class MapOutput {
           ? ".json"
           : mediaType.startsWith("text/") ? ".txt" : ".bin";
     }
-    // A command without a suffix for its output turns v1.2.gz into v1.2, which has none either.
-    boolean isBare =
-        name.equals(MapInput.withoutSuffix(FileEntry.baseName(input.file().toString())));
+    // A result that is named exactly like its input keeps that name.
+    boolean isBare = name.equals(FileEntry.baseName(input.file().toString()));
     Matcher suffix = SUFFIX.matcher(name);
     return !isBare && suffix.find() ? suffix.group() : "";
   }

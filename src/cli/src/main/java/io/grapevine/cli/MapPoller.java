@@ -49,7 +49,7 @@ final class MapPoller {
     return job;
   }
 
-  /** Polls until its thread is interrupted, or until the peer has been away for too long. */
+  /** Polls until its thread is interrupted, or until the peer has been unreachable for too long. */
   void run() throws IOException, InterruptedException {
     long lastFinishAt = System.nanoTime();
     while (true) {

@@ -44,11 +44,12 @@ final class CommandArgumentsCheck {
           argument.getName()
               + " has a ${...} that Spring would replace. Write \\${ to leave it to the shell.");
     }
-    // YAML 1.1 reads 16:9 as 969, and off as false.
-    return argument.getValue() instanceof CharSequence
+    // YAML 1.1 reads 16:9 as 969, and off as false. Spring then turns null into an empty string.
+    return argument.getValue() instanceof CharSequence text && !text.isEmpty()
         ? Optional.empty()
         : Optional.of(
             argument.getName()
-                + " is not a string, so YAML may have changed it. Put it in quotes.");
+                + " is empty or not a string, so YAML may have changed it. Put it in quotes, or"
+                + " pass an empty one through sh -c.");
   }
 }

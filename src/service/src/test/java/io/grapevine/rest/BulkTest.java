@@ -99,6 +99,8 @@ class BulkTest {
         .map(JsonNode::asString)
         .containsExactly(ids.getFirst(), unknown);
     expect(400, post("ada", "jobs/finished", "{'ids':['seven']}"));
+    expect(400, post("ada", "jobs/finished", "{'ids':[null]}"));
+    assertThat(ids(expect(200, post("ada", "jobs/finished", "{'ids':[]}")))).isEmpty();
   }
 
   @Test

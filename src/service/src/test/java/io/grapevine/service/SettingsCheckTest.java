@@ -80,9 +80,10 @@ public class SettingsCheckTest {
         "1.10, in quotes",
         "'${GAIN:-6}', to the shell",
         "'\\${GAIN:-6}',",
+        "null, in quotes",
         "-9, in quotes",
         "'16:9',",
-        "'',"
+        "'', in quotes"
       })
   void argumentOfACommandIsRefusedIfItWouldNotArriveAsItIsWritten(
       String argument, @Nullable String advice) throws IOException {
@@ -93,7 +94,7 @@ public class SettingsCheckTest {
         .load("file", new ByteArrayResource(yaml.getBytes(UTF_8)))
         .forEach(environment.getPropertySources()::addFirst);
 
-    assertThat(mistakes(environment)).matches(advice == null ? "" : ".*" + advice + ".");
+    assertThat(mistakes(environment)).matches(advice == null ? "" : ".*" + advice + "[.,].*");
   }
 
   private static String mistakesOfVariable(String name) {

@@ -30,8 +30,10 @@ import jakarta.validation.constraints.Size;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
@@ -131,18 +133,23 @@ final class JobController {
     }
   }
 
-  /** Lets a client follow many jobs on one connection. It reads only those that have ended. */
+  /** Lets a client follow many jobs on one connection. Unfinished jobs are not read. */
   @PostMapping(path = "/finished", consumes = MediaType.APPLICATION_JSON_VALUE)
   @Requires(AccessLevel.READ)
   Finished findFinished(@RequestBody Ids body, Caller caller) {
-    List<JobId> ids =
-        body.ids().stream().map(it -> JobId.parse(it).orElseThrow()).distinct().toList();
-    Set<JobId> unfinished = store.unfinishedAmong(ids);
+    Set<JobId> unfinished = store.unfinishedAmong(body.ids());
+    List<JobId> others =
+        body.ids().stream()
+            .filter(it -> !unfinished.contains(it))
+            .distinct()
+            .limit(MAX_FINISHED)
+            .toList();
+    Map<JobId, Job> found =
+        store.findAll(others).stream().collect(Collectors.toMap(Job::id, it -> it));
     Finished answer = new Finished(new ArrayList<>(), new ArrayList<>());
-    for (JobId id :
-        ids.stream().filter(it -> !unfinished.contains(it)).limit(MAX_FINISHED).toList()) {
-      Job job = store.find(id).filter(found -> caller.mayUse(found.spec())).orElse(null);
-      if (job == null) {
+    for (JobId id : others) {
+      Job job = found.get(id);
+      if (job == null || !caller.mayUse(job.spec())) {
         answer.missing().add(id.toString());
       } else if (job.status().isFinal()) {
         answer.items().add(views.full(job));
@@ -151,16 +158,11 @@ final class JobController {
     return answer;
   }
 
-  record Ids(@NotNull(message = "is required") List<String> ids) implements RequestRecord {
-    @Override
-    public void check(Errors errors) {
-      if (ids != null
-          && (ids.size() > BulkSubmission.MAX_JOBS
-              || !ids.stream().allMatch(it -> it != null && JobId.parse(it).isPresent()))) {
-        errors.add("must be at most 1000 job ids", "ids");
-      }
-    }
-
+  record Ids(
+      @NotNull(message = "is required")
+          @Size(max = BulkSubmission.MAX_JOBS, message = "must name at most {max} jobs")
+          List<JobId> ids)
+      implements RequestRecord {
     @Override
     public ProblemException refusal(List<PayloadError> errors) {
       return ProblemException.of(

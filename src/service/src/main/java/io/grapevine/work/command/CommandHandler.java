@@ -37,9 +37,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -100,6 +100,12 @@ public final class CommandHandler implements ReadinessReporter {
   private final WorkType type;
   private final Set<Integer> busySlots = ConcurrentHashMap.newKeySet();
   private final List<String> arguments;
+
+  /**
+   * The arguments that were relative paths of files. All jobs share these, so none may change them.
+   */
+  private final List<File> sharedFiles;
+
   private final int concurrency;
   private final Path startDirectory;
   private final AtomicBoolean isSearching = new AtomicBoolean();
@@ -130,28 +136,37 @@ public final class CommandHandler implements ReadinessReporter {
           "the program of %s was not found. Install it, or give its full path as the first argument."
               .formatted(type));
     }
-    List<String> absolute = new ArrayList<>(List.of(program.get().toString()));
-    List<String> paths = new ArrayList<>(absolute);
+    this.type = type;
+    this.arguments = withAbsolutePaths(program.get(), arguments, startDirectory);
+    this.concurrency = concurrency;
+    this.startDirectory = startDirectory;
+    this.sharedFiles =
+        IntStream.range(1, arguments.size())
+            .filter(i -> !arguments.get(i).equals(this.arguments.get(i)))
+            .mapToObj(i -> new File(this.arguments.get(i)))
+            .toList();
+    // The other arguments may hold secrets.
+    LOG.info("The command of {} runs {} with the files {}", type, program.get(), sharedFiles);
+  }
+
+  private static List<String> withAbsolutePaths(
+      Path program, List<String> arguments, Path directory) {
+    List<String> absolute = new ArrayList<>(List.of(program.toString()));
     for (String argument : arguments.subList(1, arguments.size())) {
-      File file = new File(startDirectory.toFile(), argument);
+      File file = new File(directory.toFile(), argument);
       boolean isRelativeFile =
           !new File(argument).isAbsolute()
               && !PLACEHOLDER.matcher(argument).find()
               && file.isFile();
       absolute.add(isRelativeFile ? file.getPath() : argument);
-      if (isRelativeFile) {
-        paths.add(file.getPath());
-      }
     }
-    // The other arguments may hold secrets.
-    LOG.info("The command of {} uses the paths {}", type, paths);
-    this.type = type;
-    this.arguments = List.copyOf(absolute);
-    this.concurrency = concurrency;
-    this.startDirectory = startDirectory;
+    return List.copyOf(absolute);
   }
 
-  /** Symlinks stay, since a virtual environment's Python finds its packages by its own path. */
+  /**
+   * Finds a program as a shell would. Symlinks are not resolved, because a virtual environment's
+   * Python locates its packages by its own path.
+   */
   private static Optional<Path> findProgram(String name, Path directory) {
     String path = name.contains(File.separator) ? "" : System.getenv().getOrDefault("PATH", "");
     return Arrays.stream(path.split(File.pathSeparator, -1))
@@ -172,11 +187,7 @@ public final class CommandHandler implements ReadinessReporter {
   /** The arguments are left out, since they may have secrets. */
   @Override
   public String description() {
-    return "Runs %s on the payload.".formatted(programName());
-  }
-
-  private String programName() {
-    return new File(arguments.getFirst()).getName();
+    return "Runs %s on the payload.".formatted(new File(arguments.getFirst()).getName());
   }
 
   @Override
@@ -249,12 +260,14 @@ public final class CommandHandler implements ReadinessReporter {
     Path input = layout.input();
     Path output = input.resolveSibling("output" + suffixOf("output").orElse(""));
     try {
+      List<Long> modified = sharedFiles.stream().map(File::lastModified).toList();
       await(start(layout, output, slot, job), job);
-      requireNoFurtherOutputs(input, output);
+      requireUnchangedSharedFiles(modified);
       if (suffixOf("output").isEmpty()) {
         requireUnchangedInput(layout, job);
         requireNoFileIn(layout.working());
       }
+      requireNoFurtherOutputs(input, output);
       if (!Files.isRegularFile(output)) {
         throw WorkFailedException.retryable(
             "The command exited with code 0, but wrote no file to {output}.");
@@ -267,12 +280,23 @@ public final class CommandHandler implements ReadinessReporter {
     }
   }
 
+  /** Such a file may be the output of a local trial, or a script that someone has just edited. */
+  private void requireUnchangedSharedFiles(List<Long> modified) {
+    for (int i = 0; i < sharedFiles.size(); i++) {
+      if (sharedFiles.get(i).lastModified() != modified.get(i)) {
+        throw WorkFailedException.retryable(
+            "%s has changed during the job, and all jobs share it. If the command writes this file, delete it and restart the worker."
+                .formatted(sharedFiles.get(i)));
+      }
+    }
+  }
+
   /**
-   * A playlist would otherwise succeed without its segments, and {@code gzip {input}} with nothing.
-   * Beside a result that is not empty, a file that is named after the input is taken for its index.
+   * A playlist would otherwise succeed without its segments. Once {@code {output}} is written, a
+   * file that is named after the input, such as its index, is no result.
    */
   private void requireNoFurtherOutputs(Path input, Path output) throws IOException {
-    boolean hasResult = output.toFile().length() > 0;
+    boolean hasResult = suffixOf("output").isPresent() && output.toFile().length() > 0;
     try (DirectoryStream<Path> files = Files.newDirectoryStream(output.resolveSibling(""))) {
       for (Path file : files) {
         String name = file.toFile().getName();
@@ -281,46 +305,66 @@ public final class CommandHandler implements ReadinessReporter {
         }
         String outputName = output.toFile().getName();
         if (name.startsWith(outputName + ".") && !Files.exists(output)) {
+          String suffix = name.substring(outputName.length());
           throw WorkFailedException.permanent(
-              "The program has added the suffix %1$s to {output}. Write the command as: sh -c '%2$s \"$0\" result && mv result%1$s \"$1\"' {input} {output}%1$s"
-                  .formatted(name.substring(outputName.length()), programName()));
+              "The program has added the suffix %1$s to {output}. Write: sh -c '%2$s && mv result%1$s \"$1\"' {input} {output}%1$s"
+                  .formatted(suffix, asShellLine("\"$0\"", "result")));
         }
         throw WorkFailedException.permanent(
-            "The command has left %s beside its result, which is only its stdout or {output}. Let it write other files into its working directory, and move the one that you need to {output}, or pack several into {output}.tar."
+            "The command has left %s beside its result, but only stdout or {output} is returned. Move the file that you need to {output}, or pack several into {output}.tar."
                 .formatted(name));
       }
     }
   }
 
   private void requireUnchangedInput(Layout layout, WorkContext job) throws IOException {
-    if (suffixOf("input").isPresent()
-        && !(Files.isRegularFile(layout.input())
-            && job.workspace().read(layout.input()).digest().equals(layout.inputDigest()))) {
+    if (suffixOf("input").isEmpty()) {
+      return;
+    }
+    if (!Files.isRegularFile(layout.input())) {
       throw WorkFailedException.permanent(
-          "The command has changed or removed {input}, but its result is only its stdout. Let a program that works in place change a copy, as in: sh -c 'cp \"$0\" \"$1\" && %s \"$1\"' {input} {output}%s"
-              .formatted(programName(), suffixOfFile(layout.input())));
+          "The command has removed {input}, but only its stdout is returned. Let it write to stdout, or move its result: sh -c '%s && mv FILE \"$1\"' {input} {output}.SUFFIX"
+              .formatted(asShellLine("\"$0\"", "")));
+    }
+    if (!job.workspace().read(layout.input()).digest().equals(layout.inputDigest())) {
+      throw WorkFailedException.permanent(
+          "The command has changed {input}, but only its stdout is returned. Let it change a copy: sh -c 'cp \"$0\" \"$1\" && %s' {input} {output}%s"
+              .formatted(
+                  asShellLine("\"$1\"", ""), suffixOfName(layout.input().toFile().getName())));
     }
   }
 
   private void requireNoFileIn(Path working) throws IOException {
     try (Stream<Path> files =
         Files.find(working, Integer.MAX_VALUE, (_, it) -> !it.isDirectory())) {
-      Path left = files.findFirst().map(working::relativize).orElse(null);
-      if (left != null) {
+      List<Path> left = files.limit(3).map(working::relativize).sorted().toList();
+      if (!left.isEmpty()) {
         throw WorkFailedException.permanent(
-            "The command has left %1$s in its working directory, but its result is only its stdout. To return that file, write: sh -c '%2$s \"$0\" && mv %1$s \"$1\"' {input} {output}%3$s . To keep stdout and discard such files, write: sh -c '%2$s \"$0\" >\"$1\"' {input} {output}"
-                .formatted(left, programName(), suffixOfFile(left)));
+            "The command has left %s, but only stdout is returned. To return a file, write: sh -c '%s && mv FILE \"$1\"' {input} {output}.SUFFIX"
+                .formatted(left, asShellLine("\"$0\"", "")));
       }
     }
   }
 
-  private static String suffixOfFile(Path file) {
-    return SUFFIX
-        .matcher(file.toFile().getName())
-        .results()
-        .findFirst()
-        .map(MatchResult::group)
-        .orElse("");
+  /**
+   * The command as part of a shell script, for advice in an error. Its other arguments are shown as
+   * "...", because they may hold secrets and the submitter sees the error.
+   */
+  private String asShellLine(String input, String output) {
+    List<String> words = new ArrayList<>(List.of(arguments.getFirst()));
+    for (String argument : arguments.subList(1, arguments.size())) {
+      String word =
+          argument.startsWith("{input}") ? input : argument.startsWith("{output}") ? output : "...";
+      if (!word.equals(words.getLast())) {
+        words.add(word);
+      }
+    }
+    return String.join(" ", words) + (suffixOf("input").isEmpty() ? " <" + input : "");
+  }
+
+  private static String suffixOfName(String name) {
+    Matcher suffix = SUFFIX.matcher(name);
+    return suffix.find() ? suffix.group() : "";
   }
 
   /**
@@ -340,9 +384,16 @@ public final class CommandHandler implements ReadinessReporter {
         .map(FileEntry::name)
         .filter(name -> !name.equals(FileEntry.NAMELESS) && !Content.isJson(mediaType))
         .findFirst()
-        .map(name -> SUFFIX.matcher(name).replaceFirst("") + suffixOf("output").orElse(""))
+        .map(this::resultName)
         .map(name -> Content.ofFile(name, mediaType, blob))
         .orElseGet(() -> Content.of(mediaType, blob));
+  }
+
+  /** A result without a suffix must not seem to have one, as access.log for access.log.1 would. */
+  private String resultName(String inputName) {
+    String stem = SUFFIX.matcher(inputName).replaceFirst("");
+    String suffix = suffixOf("output").orElse("");
+    return suffix.isEmpty() && stem.contains(".") ? inputName : stem + suffix;
   }
 
   private Process start(Layout layout, Path output, int slot, WorkContext job) {
@@ -351,6 +402,8 @@ public final class CommandHandler implements ReadinessReporter {
     command.environment().put("PWD", layout.working().toString());
     command.environment().put("GRAPEVINE_START_DIR", startDirectory.toString());
     command.environment().put("GRAPEVINE_SLOT", Integer.toString(slot));
+    command.environment().put("GRAPEVINE_JOB", job.attempt().job().toString());
+    command.environment().put("GRAPEVINE_ATTEMPT", Integer.toString(job.attempt().number()));
     if (suffixOf("input").isEmpty()) {
       command.redirectInput(input.toFile());
     }
@@ -407,8 +460,8 @@ public final class CommandHandler implements ReadinessReporter {
    * The name that replaces {@code {input}}. It has the file's suffix, unless the command names one.
    */
   private String inputName(Content payload) {
-    Matcher own = SUFFIX.matcher(payload.fileName().orElse(""));
-    return "input" + (suffixOf("input").orElse("").isEmpty() && own.find() ? own.group() : "");
+    boolean namesSuffix = !suffixOf("input").orElse("").isEmpty();
+    return "input" + (namesSuffix ? "" : suffixOfName(payload.fileName().orElse("")));
   }
 
   /**
@@ -435,11 +488,7 @@ public final class CommandHandler implements ReadinessReporter {
                       .toString())
               .replace("{output}", input.resolveSibling("output").toString()));
     }
-    ProcessBuilder command = TaskEnvironment.withoutSettings(new ProcessBuilder(words));
-
-    command.environment().put("GRAPEVINE_JOB", job.attempt().job().toString());
-    command.environment().put("GRAPEVINE_ATTEMPT", Integer.toString(job.attempt().number()));
-    return command;
+    return TaskEnvironment.withoutSettings(new ProcessBuilder(words));
   }
 
   private void await(Process process, WorkContext job) throws IOException, InterruptedException {

@@ -18,6 +18,7 @@ import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.FutureTask;
@@ -73,7 +74,8 @@ class CommandHandlerTest {
   @CsvSource({
     "holiday.png, {output}.jpg, holiday.jpg, image/jpeg",
     "notes, {output}.txt, notes.txt, text/plain",
-    "a.b.png, {output}, a.b, application/octet-stream"
+    "a.png, {output}, a, application/octet-stream",
+    "access.log.1, {output}, access.log.1, application/octet-stream"
   })
   void resultIsNamedAfterTheInput(String name, String output, String expected, String mediaType)
       throws Exception {
@@ -107,7 +109,7 @@ class CommandHandlerTest {
   @ParameterizedTest
   @CsvSource({
     "echo >{output}.mpd; touch $(dirname {input})/chunk.m4s, chunk.m4s",
-    "mv {input} $(dirname {input})/input.gz, input.gz"
+    "touch $(dirname {input})/input.csv; echo done, input.csv"
   })
   void filesBesideTheResultFailTheJobRatherThanGetLost(String script, String name) {
     assertThatThrownBy(() -> handler("sh", "-c", script).run(job))
@@ -139,9 +141,9 @@ class CommandHandlerTest {
 
   @ParameterizedTest
   @CsvSource({
-    "printf X | dd of=$0 conv=notrunc, has changed or removed {input}",
-    "rm $0; echo done, has changed or removed {input}",
-    "mkdir out; touch out/page.pdf; echo done, has left out/page.pdf in its working directory"
+    "printf X | dd of=$0 conv=notrunc, has changed {input}",
+    "rm $0; echo done, has removed {input}",
+    "mkdir out; touch out/page.pdf; echo done, [out/page.pdf]"
   })
   void commandWithoutOutputFailsIfItsRealResultWouldBeDeleted(String script, String error) {
     assertThatThrownBy(() -> handler("sh", "-c", script, "{input}").run(job))
@@ -171,7 +173,7 @@ class CommandHandlerTest {
 
     Matcher advice = Pattern.compile("sh -c '(.*?)' \\{input} (\\S+)").matcher(error);
     assertThat(advice.find()).as(error).isTrue();
-    String advised = advice.group(1).replace("program", program.toString());
+    String advised = advice.group(1).replace("FILE", "page.pdf");
     WorkResult result =
         handler("sh", "-c", advised, "{input}", advice.group(2)).run(TestContext.of(PAYLOAD));
 
@@ -179,8 +181,25 @@ class CommandHandlerTest {
   }
 
   @Test
-  void indexBesideTheInputIsIgnored() throws Exception {
-    assertThat(textOf(handler("sh", "-c", "touch $0.fai; echo done", "{input}").run(job)))
+  void adviceMarksTheOtherArgumentsWithoutShowingThem() {
+    assertThatThrownBy(() -> handler("sh", "-c", "touch page.pdf # secret", "{input}").run(job))
+        .hasMessageContaining("sh ... \"$0\" && mv FILE")
+        .hasMessageNotContaining("secret");
+  }
+
+  @Test
+  void commandThatWritesAFileWhichAllJobsShareFails() throws Exception {
+    Files.setLastModifiedTime(Files.createFile(folder.resolve("out.jpg")), FileTime.fromMillis(0));
+
+    assertThatThrownBy(() -> handler("tee", "out.jpg").run(job))
+        .hasMessageContaining("all jobs share it");
+  }
+
+  @Test
+  void indexBesideTheInputIsIgnoredIfTheResultIsInOutput() throws Exception {
+    String script = "touch $0.fai; echo done >$1";
+
+    assertThat(textOf(handler("sh", "-c", script, "{input}", "{output}").run(job)))
         .isEqualTo("done\n");
   }
 
