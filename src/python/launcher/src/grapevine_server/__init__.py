@@ -27,7 +27,7 @@ def main() -> None:
     options = [*JAVA_OPTIONS]
     # Without a command the jar runs `serve`.
     is_peer = not arguments or arguments[0].startswith("-") or arguments[0] in ("serve", "work")
-    # Short commands run with the C1 compiler only. These three keep C2, because C1 has no intrinsic for SHA-256.
+    # Short commands run with C1 only. These three keep C2, because C1 has no intrinsic for SHA-256.
     if not is_peer and arguments[0] not in ("map", "submit", "result"):
         options.append("-XX:TieredStopAtLevel=1")
     if arguments[:1] == ["work"]:
