@@ -62,6 +62,8 @@ final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
     this.handlers = handlers;
     this.store = store;
     this.startedAt = peer.coordination().now();
+    // Until the first check, the store may have schedules that this release has removed or changed.
+    peer.schedules().setFiresAnnotated(false);
   }
 
   @Override
@@ -135,6 +137,7 @@ final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
             name);
       }
     }
+    peer.schedules().setFiresAnnotated(true);
     missing.forEach(this::put);
     reportUnhandled();
   }

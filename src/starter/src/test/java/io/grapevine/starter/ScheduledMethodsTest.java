@@ -12,6 +12,8 @@ import io.grapevine.client.JobId;
 import io.grapevine.client.WorkException;
 import io.grapevine.storage.sql.TestPostgres;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
@@ -51,6 +53,17 @@ class ScheduledMethodsTest {
     }
   }
 
+  /** Delays the start until another schedule has fired, and with it all that were due before. */
+  record SlowRunner(JobClient jobs) implements ApplicationRunner {
+    @Override
+    public void run(ApplicationArguments arguments) {
+      jobs.job("probe", null).schedule("probe", "* * * * * *", ZoneOffset.UTC);
+      await()
+          .atMost(PATIENCE)
+          .until(() -> jobs.select().type("probe").stream().findAny().isPresent());
+    }
+  }
+
   @AfterEach
   void stop() {
     applications.close();
@@ -66,6 +79,26 @@ class ScheduledMethodsTest {
         settings("b", "shop", AT_FOUR).stream().map("--"::concat).toArray(String[]::new);
 
     assertThatThrownBy(() -> release.run(arguments)).hasMessage("failed with " + List.of(AT_THREE));
+  }
+
+  @Test
+  void removedScheduleDoesNotFireDuringASlowStart() {
+    try (var old = start("a", "shop", "* * * * * *")) {
+      old.getBean(Peer.class).schedules().close();
+      JobClient jobs = old.getBean(JobClient.class);
+      var _ = jobs.select().type("cleanup").cancel();
+    }
+    Instant stoppedAt = Instant.now();
+    var release = new SpringApplication(PeerAutoConfiguration.class, SlowRunner.class);
+    release.setWebApplicationType(WebApplicationType.NONE);
+
+    try (var context =
+        release.run(settings("a", "shop", "-").stream().map("--"::concat).toArray(String[]::new))) {
+      JobClient jobs = context.getBean(JobClient.class);
+      await().atMost(PATIENCE).until(() -> jobs.schedules().size() == 1);
+      assertThat(jobs.select().type("cleanup").stream())
+          .noneMatch(it -> it.submittedAt().isAfter(stoppedAt));
+    }
   }
 
   @Test

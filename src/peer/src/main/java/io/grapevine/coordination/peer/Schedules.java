@@ -77,6 +77,7 @@ public final class Schedules implements ScheduleService, AutoCloseable {
   private final InstantSource wallClock;
   private final PeriodicTask task = new PeriodicTask("grapevine-schedules", MAX_SLEEP, this::tick);
   private volatile ScheduleGuard guard = ScheduleGuard.NONE;
+  private volatile boolean firesAnnotated = true;
 
   /** Creates the service. It makes no jobs before {@link #start}. */
   public Schedules(ScheduleStore store, PeerCoordination peer, InstantSource wallClock) {
@@ -89,6 +90,14 @@ public final class Schedules implements ScheduleService, AutoCloseable {
   public void start(ScheduleGuard keys) {
     guard = keys;
     task.start();
+  }
+
+  /**
+   * Sets whether this requester fires the schedules of annotated methods. If not, their ticks stay
+   * due, for later or for another requester.
+   */
+  public void setFiresAnnotated(boolean firesAnnotated) {
+    this.firesAnnotated = firesAnnotated;
   }
 
   @Override
@@ -210,11 +219,21 @@ public final class Schedules implements ScheduleService, AutoCloseable {
   /** Creates the jobs that are due, and returns how long to sleep. */
   Duration tick() {
     Instant now = wallClock.instant();
-    store.due(now, now.plus(CORRECTION)).forEach(schedule -> advance(schedule, now));
+    boolean hasLeftAny = false;
+    boolean mayFireAnnotated = firesAnnotated; // A later read could fire one that was just deleted.
+    for (Schedule schedule : store.due(now, now.plus(CORRECTION))) {
+      if (mayFireAnnotated || schedule.origin() != Schedule.Origin.ANNOTATION) {
+        advance(schedule, now);
+      } else {
+        hasLeftAny = true;
+      }
+    }
     ScheduleStore.Outlook outlook = store.outlook();
     peer.listeners().notifyEach(each -> each.stuckSchedulesCounted(outlook.stuck()));
     Duration untilNext = Duration.between(wallClock.instant(), outlook.nextRunAt());
-    return Comparables.max(MIN_SLEEP, Comparables.min(untilNext, MAX_SLEEP));
+    return hasLeftAny
+        ? MAX_SLEEP
+        : Comparables.max(MIN_SLEEP, Comparables.min(untilNext, MAX_SLEEP));
   }
 
   private void advance(Schedule schedule, Instant now) {
