@@ -268,7 +268,9 @@ paths:
       operationId: getJobResult
       tags: [jobs]
       summary: Fetch the result
-      description: The bytes as the worker delivered them, with its media type. JSON with files is shown with a link for each file.
+      description: >-
+        The bytes as the worker delivered them, with its media type. JSON with files has a relative link in the place of each
+        file. If the header Accept names application/vnd.grapevine.files+json, those files are listed beside the JSON instead.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -4121,8 +4123,8 @@ components:
           example: 44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a
         json:
           description: >-
-            The result itself if it is JSON of at most 64 KiB, as the worker wrote it, with null in the place of each file.
-            Null in lists, and for a result that is one file.
+            The result itself if it is JSON of at most 64 KiB, as the worker wrote it. It has a relative link in the place of
+            each file, and these count towards the limit. Null in lists, and for a result that is one file.
         files:
           type: array
           description: Its first 100 files. Absent in lists, and if it has none.

@@ -299,7 +299,9 @@ export class Job<Result = unknown> {
   /** Returns a response whose body continues with a range request if the connection breaks. */
   async #download(part: string, signal?: AbortSignal): Promise<Response> {
     const [client, path] = [this.#client, `${this.#path}/${part}`];
-    const first = await client.request(path, { signal });
+    // Any string of a result may look like a link, so files are taken only from the peer's own list.
+    const headers = { Accept: 'application/vnd.grapevine.files+json, */*;q=0.1' };
+    const first = await client.request(path, { signal, headers });
     let reader = first.body!.getReader();
     let [delivered, read] = [0, 0];
     const pull = async (body: ReadableStreamDefaultController<Uint8Array>) => {
@@ -311,7 +313,7 @@ export class Job<Result = unknown> {
         });
         if (!next) {
           await sleep(200, signal);
-          const rest = await client.request(path, { signal, headers: { Range: `bytes=${delivered}-` } });
+          const rest = await client.request(path, { signal, headers: { ...headers, Range: `bytes=${delivered}-` } });
           reader = rest.body!.getReader();
           read = rest.status === 206 ? delivered : 0; // A proxy may ignore the range.
         } else if (next.done) {

@@ -432,7 +432,8 @@ class AsyncJob(Generic[R]):
 
     async def _download_all(self, layout: Layout, deadline: float) -> Any:
         """Returns the result with an `Upload` in the place of each file."""
-        listing = (await self._client._send("GET", f"{self._path}/result", deadline=deadline)).json()
+        path, accept = f"{self._path}/result", {"Accept": f"{WITH_FILES}, */*;q=0.1"}
+        listing = (await self._client._send("GET", path, deadline=deadline, headers=accept)).json()
         return parse(await self._download_listed(listing, JSON, layout, deadline), layout)
 
     async def _payload(self, type: str, folder: Path) -> Body:

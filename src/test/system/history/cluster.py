@@ -167,11 +167,11 @@ class ClusterPeer(Peer):
         except (OSError, ValueError, HTTPException):
             return NO_ANSWER, {}
 
-    def insist(self, method, path, body=None, send=http.call):
+    def insist(self, method, path, body=None, headers=(), send=http.call):
         """Repeats a request while the peer is unavailable, and returns the body of its answer."""
         end = time.monotonic() + 120
         while True:
-            code, answer = self.call(method, path, body, send=send)
+            code, answer = self.call(method, path, body, headers, send)
             if code not in (NO_ANSWER, 503):
                 return answer
             assert time.monotonic() < end, f"{self.name} does not answer {method} {path}"

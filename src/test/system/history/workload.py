@@ -69,7 +69,8 @@ class Workload:
                     self._download(peer, job["id"], part)
 
     def _download(self, peer, job_id, part):
-        answer, digests = peer.insist("GET", f"jobs/{job_id}/{part}"), {}
+        listed = {"Accept": "application/vnd.grapevine.files+json, */*"}
+        answer, digests = peer.insist("GET", f"jobs/{job_id}/{part}", headers=listed), {}
         value, links = (answer["json"], answer["files"]) if "json" in answer else (answer, [])
         for link in links:
             data = peer.insist("GET", f"jobs/{job_id}/files/{link['digest']}", send=http.exchange)

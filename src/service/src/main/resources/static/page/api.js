@@ -109,7 +109,8 @@ export async function getText(path, signal) {
 
 /** The first bytes of a payload or a result as text, with its media type, its whole size, its digest, and the name of a file. */
 export async function getBeginning(path, signal, most) {
-  const read = range => send('GET', path, { signal, headers: { Accept: '*/*', ...range } });
+  // Any string of a result may look like a link, so files are taken only from the peer's own list.
+  const read = range => send('GET', path, { signal, headers: { Accept: 'application/vnd.grapevine.files+json, */*', ...range } });
   // Empty content has no range to send.
   const response = await read({ Range: `bytes=0-${most - 1}` }).catch(failure =>
     failure.status === 416 ? read() : Promise.reject(failure),

@@ -22,12 +22,18 @@ final class Download extends InputStream {
 
   private final PeerClient peer;
   private final String path;
+  private final String accept;
   private final Patience patience;
   private @Nullable InputStream body;
   private long position;
 
   /** The download fails with a {@link CallException} once it has made no progress for so long. */
   Download(PeerClient peer, String path, Duration patience) {
+    this(peer, path, PeerClient.ANY_RESULT, patience);
+  }
+
+  Download(PeerClient peer, String path, String accept, Duration patience) {
+    this.accept = accept;
     this.peer = peer;
     this.path = path;
     this.patience = new Patience(patience);
@@ -55,7 +61,7 @@ final class Download extends InputStream {
     while (true) {
       try {
         if (body == null) {
-          body = peer.open(path, position);
+          body = peer.open(path, accept, position);
         }
         int count = readInTime(body, buffer, offset, length);
         position += Math.max(0, count);

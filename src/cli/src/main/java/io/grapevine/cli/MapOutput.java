@@ -143,7 +143,8 @@ final class MapOutput {
    */
   private List<Output> filesOf(String job, String prefix) throws IOException {
     JsonNode listing;
-    try (InputStream in = download(job + "/result")) {
+    try (InputStream in =
+        new Download(peer, job + "/result", PeerClient.LISTED_FILES, MapJobs.MAX_OUTAGE)) {
       listing = JSON.readTree(in.readAllBytes());
     }
     JsonNode value = listing.path("json");

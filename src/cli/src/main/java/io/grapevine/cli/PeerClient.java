@@ -40,6 +40,11 @@ final class PeerClient {
   /** The size of the pieces in which files are read, sent and received. */
   static final int BUFFER_BYTES = 128 << 10;
 
+  /** With this header Accept, the files within a result are listed with their digests. */
+  static final String LISTED_FILES = "application/vnd.grapevine.files+json, */*;q=0.1";
+
+  static final String ANY_RESULT = "application/json, */*;q=0.1";
+
   private static final String URL = "GRAPEVINE_URL";
   private static final String KEY = "GRAPEVINE_KEY";
   private static final int TIMEOUT_SECONDS = 60;
@@ -146,13 +151,13 @@ final class PeerClient {
 
   /** Opens a response of any length and duration. */
   InputStream open(String path) throws IOException {
-    return open(path, 0);
+    return open(path, ANY_RESULT, 0);
   }
 
-  /** Like {@link #open(String)}, but leaves out so many bytes. */
-  InputStream open(String path, long from) throws IOException {
+  /** Like {@link #open(String)}, but with this header Accept, and from this byte on. */
+  InputStream open(String path, String accept, long from) throws IOException {
     Target target = target();
-    HttpRequest.Builder request = request(target, path);
+    HttpRequest.Builder request = request(target, path).setHeader("Accept", accept);
     if (from > 0) {
       request.header("Range", "bytes=" + from + "-");
     }
@@ -191,7 +196,7 @@ final class PeerClient {
     try {
       HttpRequest.Builder request =
           HttpRequest.newBuilder(URI.create(target.url() + "/api/v1" + path))
-              .header("Accept", "application/json, */*;q=0.1");
+              .header("Accept", ANY_RESULT);
       target
           .credential()
           .ifPresent(key -> request.header("Authorization", "Bearer " + key.strip()));

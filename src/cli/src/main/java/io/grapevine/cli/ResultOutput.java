@@ -75,7 +75,9 @@ final class ResultOutput {
       save(path + "/result", folder, name, result);
     } else {
       // The job itself lists only the first hundred files.
-      for (List<JsonNode> group : groupsOf(peer.call("GET", path + "/result").path("files"))) {
+      JsonNode listing =
+          peer.call(path + "/result", it -> it.setHeader("Accept", PeerClient.LISTED_FILES));
+      for (List<JsonNode> group : groupsOf(listing.path("files"))) {
         Path place = folderFor(group, folder);
         for (JsonNode file : group) {
           save(path + "/files/" + new Digest(text(file, "digest")), place, nameOf(file), file);

@@ -22,6 +22,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
@@ -72,6 +73,21 @@ public final class FilePlaces {
         paths,
         json);
     return saved;
+  }
+
+  /**
+   * Writes the JSON of a value with a link in the place of each file. The target must not block,
+   * since memory is reserved meanwhile.
+   *
+   * @throws IllegalArgumentException if a file has no place
+   */
+  public static void link(Content value, Function<FileEntry, String> linkTo, OutputStream json)
+      throws IOException {
+    try (var _ = HeapBudget.PARSING.reserveAtMost(4 * value.files().text().size())) {
+      Map<String, String> links = new HashMap<>();
+      value.files().forEach(file -> put(links, file, linkTo.apply(file)));
+      fill(value, links, json);
+    }
   }
 
   /** In the locale C, which containers often have, the text of a path can only be ASCII. */

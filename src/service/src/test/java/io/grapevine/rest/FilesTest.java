@@ -47,6 +47,7 @@ class FilesTest {
   private static final String BOB = "bob-0123456789abcdef";
   private static final String EVE = "eve-0123456789abcdef";
   private static final String FORM = "multipart/form-data; boundary=AbC";
+  private static final String WITH_FILES = "application/vnd.grapevine.files+json";
   private static final String TYPE = "Content-Type";
   private static final String DISPOSITION = "Content-Disposition";
   private static final String LARGE = "0123456789".repeat(30_000);
@@ -188,9 +189,40 @@ class FilesTest {
                 file("", "c", "3")));
 
     assertThat(job.at("/result/mediaType").asString()).isEqualTo(Content.JSON);
-    assertThat(job.at("/result/json")).hasToString(json);
+    assertThat(valueOf(job, "result").path("json")).hasToString(json);
     assertThat(job.findValuesAsString("place")).containsExactly("/a~1~0 b/1", "/$", "/");
     assertThat(job.at("/result/files")).isEqualTo(valueOf(job, "result").path("files"));
+  }
+
+  @Test
+  void resultHasItsOwnShapeWithALinkForEachFile() throws Exception {
+    JsonNode job =
+        run(
+            "mirror",
+            form(text("$", quoted("{'n':1.50,'pages':[null]}")), file("pages/0", "a b.txt", "1")));
+    String link = "/api/v1/%s/files/%s?name=a%%20b.txt".formatted(pathOf(job), digest("1"));
+
+    var result = get(pathOf(job) + "/result");
+
+    assertThat(result.body()).isEqualTo(quoted("{'n':1.50,'pages':['%s']}").formatted(link));
+    assertThat(RestTest.header(result, TYPE)).startsWith(Content.JSON);
+    assertThat(RestTest.header(result, "Vary")).contains("Accept");
+    assertThat(job.at("/result/json")).isEqualTo(RestTest.JSON.readTree(result.body()));
+    assertThat(RestTest.header(get(pathOf(job) + "/payload"), TYPE)).isEqualTo(WITH_FILES);
+  }
+
+  @Test
+  void linksCountTowardsTheSizeOfAnInlinedResult() throws Exception {
+    JsonNode job =
+        run(
+            "mirror",
+            form(
+                IntStream.range(0, 600)
+                    .mapToObj(n -> file("a", "n" + n, "x"))
+                    .toArray(String[]::new)));
+
+    assertThat(job.at("/result/json").isNull()).isTrue();
+    assertThat(RestTest.JSON.readTree(get(pathOf(job) + "/result").body()).path("a")).hasSize(600);
   }
 
   @Test
@@ -698,8 +730,8 @@ class FilesTest {
   }
 
   private static JsonNode valueOf(JsonNode job, String part) throws Exception {
-    var response = get(pathOf(job) + "/" + part);
-    assertThat(RestTest.header(response, TYPE)).isEqualTo("application/vnd.grapevine.files+json");
+    var response = get(pathOf(job) + "/" + part, "Accept", WITH_FILES);
+    assertThat(RestTest.header(response, TYPE)).isEqualTo(WITH_FILES);
     return answer(response, 200, "ValueWithFiles");
   }
 

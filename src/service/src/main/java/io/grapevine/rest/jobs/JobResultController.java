@@ -3,6 +3,7 @@ package io.grapevine.rest.jobs;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.FilePlaces;
 import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.JoinedResults;
 import io.grapevine.coordination.StoreAccessException;
@@ -48,8 +49,9 @@ import tools.jackson.databind.json.JsonMapper;
 @RestController
 final class JobResultController {
 
-  /** The media type of a value with files, which is shown as its JSON and a list of links. */
-  private static final String WITH_FILES = "application/vnd.grapevine.files+json";
+  /** The media type of a value whose files are listed beside its JSON, with their digests. */
+  private static final MediaType WITH_FILES =
+      MediaType.valueOf("application/vnd.grapevine.files+json");
 
   private static final Set<String> SHOWN_INLINE =
       Set.of(
@@ -74,12 +76,24 @@ final class JobResultController {
   @Nullable ResponseEntity<Resource> result(
       @PathVariable JobId id,
       @RequestHeader(HttpHeaders.RANGE) @Nullable String range,
+      @RequestHeader HttpHeaders headers,
       ApiClient client,
       HttpServletResponse response)
       throws IOException {
     Job job = store.find(id).orElseThrow(() -> Parameters.jobNotFound(id.toString()));
     Content content = store.result(id).orElseThrow(() -> noResult(job));
-    return sendValue(id, content, range, client, response);
+    requireKept(id, content);
+    response.addHeader(HttpHeaders.VARY, HttpHeaders.ACCEPT);
+    boolean wantsList =
+        headers.getAccept().stream()
+            .anyMatch(it -> WITH_FILES.equalsTypeAndSubtype(it) && it.getQualityValue() > 0);
+    if (wantsList || !content.isComposite() || !JoinedResults.isValue(content)) {
+      return sendValue(id, content, range, client, response);
+    }
+    ResponseHeaders.sandbox(response);
+    response.setContentType(MediaType.APPLICATION_JSON_VALUE);
+    FilePlaces.link(content, FileView.linksOf(id), response.getOutputStream());
+    return null;
   }
 
   @GetMapping(JobController.PATH + "/{id}/payload")
@@ -100,6 +114,7 @@ final class JobResultController {
                         : ProblemException.of(
                             ProblemType.NOT_FOUND,
                             "The job has ended, and its payload was dropped to make room."));
+    requireKept(id, content);
     return sendValue(id, content, range, client, response);
   }
 
@@ -116,6 +131,14 @@ final class JobResultController {
     return send(file, name == null ? null : FileEntry.baseName(name), range, client, response);
   }
 
+  private void requireKept(JobId id, Content content) {
+    if (store
+        .files()
+        .isAnyGone(id, content.isComposite() ? content.largeParts() : content.blobs())) {
+      throw gone();
+    }
+  }
+
   /** Returns null if it has written the response itself. */
   private @Nullable ResponseEntity<Resource> sendValue(
       JobId id,
@@ -124,11 +147,7 @@ final class JobResultController {
       ApiClient client,
       HttpServletResponse response)
       throws IOException {
-    if (store
-        .files()
-        .isAnyGone(id, content.isComposite() ? content.largeParts() : content.blobs())) {
-      throw gone();
-    }
+
     if (!content.isComposite()) {
       return send(content, content.fileName().orElse(null), range, client, response);
     }
@@ -136,7 +155,7 @@ final class JobResultController {
     Bytes json =
         JoinedResults.isValue(content) ? content.bytes() : Bytes.wrap("null".getBytes(UTF_8));
     ResponseHeaders.sandbox(response);
-    response.setContentType(WITH_FILES);
+    response.setContentType(WITH_FILES.toString());
     OutputStream out = response.getOutputStream();
     out.write(
         "{\"mediaType\":%s,\"json\":"

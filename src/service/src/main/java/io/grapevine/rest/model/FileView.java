@@ -10,6 +10,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.data.Digest;
 import io.grapevine.rest.problem.Links;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -34,18 +35,24 @@ public record FileView(
 
   /** Shows the files of a job's list. The store is asked while the stream is read. */
   public static Stream<FileView> allOf(JobId job, FileList list, JobFiles store) {
-    String folder = Links.to("/api/v1/jobs/" + job + "/files/");
+    Function<FileEntry, String> linkTo = linksOf(job);
     return list.stream()
         .gather(Gatherers.windowFixed(FILES_PER_QUERY))
         .flatMap(
             files -> {
               Set<Digest> kept =
                   store.keptBy(job, files.stream().map(it -> it.blob().digest()).toList());
-              return files.stream().map(file -> of(file, folder, kept));
+              return files.stream().map(file -> of(file, linkTo.apply(file), kept));
             });
   }
 
-  private static FileView of(FileEntry file, String folder, Set<Digest> kept) {
+  /** Makes the links to the files of a job, as the client of the current request sees them. */
+  public static Function<FileEntry, String> linksOf(JobId job) {
+    String folder = Links.to("/api/v1/jobs/" + job + "/files/");
+    return file -> folder + file.blob().digest() + "?name=" + UriUtils.encode(file.name(), UTF_8);
+  }
+
+  private static FileView of(FileEntry file, String link, Set<Digest> kept) {
     Digest digest = file.blob().digest();
     return new FileView(
         file.place(),
@@ -53,7 +60,7 @@ public record FileView(
         file.mediaType(),
         file.blob().size(),
         digest.hex(),
-        folder + digest + "?name=" + UriUtils.encode(file.name(), UTF_8),
+        link,
         kept.contains(digest) ? null : true);
   }
 }

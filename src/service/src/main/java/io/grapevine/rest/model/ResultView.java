@@ -1,12 +1,15 @@
 package io.grapevine.rest.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.grapevine.coordination.FilePlaces;
 import io.grapevine.coordination.JobFiles;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Receipt;
 import io.grapevine.rest.binding.RawJson;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -16,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param mediaType the media type of the result; absent in lists
  * @param digest the digest of the result; absent in lists, which read only the receipt, whose
  *     digest is an HMAC
- * @param json the result as JSON; absent in lists, if it is not JSON, if it is damaged, or if it is
- *     larger than {@link #MAX_JSON_SIZE}
+ * @param json the result as JSON, with a link for each file; absent in lists, if it is not JSON, if
+ *     it is damaged, or if it is larger than {@link #MAX_JSON_SIZE}
  * @param files the first hundred files; absent in lists, and if it has none
  * @param gone true if retention has deleted the result's body or one of these files, otherwise null
  */
@@ -33,6 +36,9 @@ public record ResultView(
   public static final int MAX_JSON_SIZE = 64 * 1024;
 
   private static final int MAX_FILES = 100;
+
+  /** Each link has more than 100 bytes, so more links than this cannot be inlined. */
+  private static final int MAX_LINKS = MAX_JSON_SIZE / 100;
 
   /** The full view, which inlines a small JSON result. */
   public static ResultView of(JobId job, Content content, JobFiles store) {
@@ -52,9 +58,25 @@ public record ResultView(
         content.mediaType(),
         content.size(),
         (content.isComposite() ? content.fingerprint() : content.digest()).hex(),
-        showsJson ? RawJson.of(content.bytes().array()) : null,
+        showsJson ? jsonOf(job, content) : null,
         files,
         isGone ? true : null);
+  }
+
+  private static @Nullable RawJson jsonOf(JobId job, Content content) {
+    if (!content.isComposite()) {
+      return RawJson.of(content.bytes().array());
+    }
+    if (content.files().stream().skip(MAX_LINKS).findAny().isPresent()) {
+      return null;
+    }
+    var json = new ByteArrayOutputStream();
+    try {
+      FilePlaces.link(content, FileView.linksOf(job), json);
+    } catch (IOException | IllegalArgumentException _) {
+      return null; // The job must still be shown. A request for its result reports the cause.
+    }
+    return json.size() <= MAX_JSON_SIZE ? RawJson.of(json.toByteArray()) : null;
   }
 
   /** The view for lists, from the receipt, which does not load the result. */
