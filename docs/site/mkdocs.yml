@@ -51,6 +51,7 @@ nav:
       - Jobs:
           - guides/jobs.md
           - guides/clients.md
+          - guides/java-client.md
           - guides/python-tasks.md
           - guides/celery.md
           - guides/commands.md

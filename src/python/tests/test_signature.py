@@ -1,15 +1,19 @@
-"""How a plain form, as curl and Swagger UI send it, becomes the arguments of a task."""
+"""How a task is described, and how a plain form, as curl and Swagger UI send it, becomes its arguments."""
 
 import json
+import math
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 import pytest
+from pydantic import BaseModel, Field
 
 from grapevine._errors import Mismatch
 from grapevine._forms import BINARY, FIELDS, Body
 from grapevine._signature import Signature
+from grapevine._slot import describe
+from grapevine._tasks import Task
 
 
 def call(function: Callable[..., Any], folder: Path, **fields: Any) -> Any:
@@ -57,3 +61,46 @@ def test_field_without_an_annotation_has_the_type_of_its_default(tmp_path: Path)
 
     fields = {"gray": "False", "times": "3", "factor": "1.5", "code": "007", "tags": "ab"}
     assert call(scale, tmp_path, **fields) == [False, 3, 1.5, "007", ("ab",)]
+
+
+class Limits(BaseModel):
+    most: float = math.inf
+
+
+class Indescribable(BaseModel):
+    value: int = Field(json_schema_extra=lambda _: 1 / 0)  # type: ignore[arg-type]
+
+
+def schemas_of(function: Callable[..., Any]) -> tuple[Any, Any]:
+    description = describe(Task(function, "any", None, False, {}))
+    payload, result = (
+        json.loads(it, parse_constant=pytest.fail) for it in (description.schema, description.result_schema)
+    )
+    return payload, result
+
+
+def test_a_schema_has_the_plain_defaults_of_parameters_and_the_type_of_the_result() -> None:
+    def scan(page: Path = Path("/home/ada/a.png"), lang: str = "eng", dpi: int = 300) -> list[Path]:
+        return [page]
+
+    payload, result = schemas_of(scan)
+
+    assert [it.get("default") for it in payload["properties"].values()] == [None, "eng", 300]
+    assert result == {"type": "array", "items": {"type": "string", "format": "path"}}
+
+
+def test_a_default_of_infinity_leaves_the_schema_valid_json() -> None:
+    def limit(limits: Limits, least: float = -math.inf) -> Limits:
+        return limits
+
+    payload, result = schemas_of(limit)
+
+    assert list(payload["properties"]) == ["limits", "least"]
+    assert result["properties"]["most"]["type"] == "number"
+
+
+def test_a_task_whose_schema_cannot_be_made_has_none() -> None:
+    def odd(value: Indescribable) -> Indescribable:
+        return value
+
+    assert schemas_of(odd) == ({}, {})

@@ -11,7 +11,7 @@ from collections.abc import Collection, Iterator, Mapping
 from pathlib import Path, PurePath
 from typing import Any
 
-from pydantic import BaseModel, PydanticInvalidForJsonSchema, PydanticUserError, TypeAdapter, ValidationError
+from pydantic import BaseModel, PydanticUserError, TypeAdapter, ValidationError
 
 from grapevine._errors import Mismatch
 from grapevine._forms import FIELDS, Body, Layout, Place, pointer_of
@@ -86,8 +86,12 @@ class Decoder:
     def __init__(self, annotation: Any) -> None:
         self.adapter: TypeAdapter[Any] = TypeAdapter(annotation)
         self.schema: Schema = {}
-        with contextlib.suppress(PydanticInvalidForJsonSchema):
+        try:
             self.schema = self.adapter.json_schema()
+        except Exception as error:
+            # A type works without a schema, unless it refers to one that is not defined.
+            if getattr(error, "code", None) == "class-not-fully-defined":
+                raise
         are_files = [it.get("format") in {"binary", *_PATHS} for it in self._alternatives([self.schema])]
         self.may_be_file, self.is_file = any(are_files), all(are_files)
         self.is_untyped = {} in self._alternatives([self.schema])

@@ -31,6 +31,7 @@ class Description:
     name: str
     description: str
     schema: str
+    result_schema: str
     concurrency: int
     keep_slot: bool
     defaults: dict[str, object]

@@ -10,6 +10,7 @@ import contextlib
 import inspect
 import json
 from collections.abc import Callable
+from enum import Enum
 from inspect import Parameter
 from pathlib import Path
 from types import SimpleNamespace
@@ -64,17 +65,33 @@ class Signature:
         """Returns the JSON Schema of the payload."""
         if self._is_single:
             only = self._decoders[self._first]
-            return {"contentMediaType": BINARY} if only.is_file else only.schema
+            return (
+                {"contentMediaType": BINARY} if only.is_file else only.schema | self._default_of(self._first)
+            )
         schemas, definitions = TypeAdapter.json_schemas(
             [(name, "validation", it.adapter) for name, it in self._decoders.items() if it.schema]
         )
         return {
             "type": "object",
-            "properties": {name: schemas.get((name, "validation"), {}) for name in self._decoders},
+            "properties": {
+                name: schemas.get((name, "validation"), {}) | self._default_of(name)
+                for name in self._decoders
+            },
             "required": self._required,
             "additionalProperties": self._others is not None,
             **definitions,
         }
+
+    def _default_of(self, name: str) -> dict[str, Any]:
+        """Only plain values are shown. A file's default would be a path on this machine."""
+        default = self._signature.parameters[name].default
+        default = default.value if isinstance(default, Enum) else default
+        is_plain = isinstance(default, str | int | float) and not self._decoders[name].may_be_file
+        return {"default": default} if is_plain else {}
+
+    def result_schema(self) -> dict[str, Any]:
+        """Returns the JSON Schema of the result, which is empty without an annotation."""
+        return self.result.adapter.json_schema(mode="serialization") if self.result.schema else {}
 
     def payload(self, /, *args: Any, **kwargs: Any) -> Body:
         """Encodes a call. Defaults are left out, so that a worker which lacks a new parameter accepts it."""

@@ -17,7 +17,7 @@ import signal
 import socket
 import sys
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from grapevine._forms import Body
@@ -116,14 +116,25 @@ class Slot:
 
 def describe(task: Task[..., Any, Any]) -> Description:
     summary = " ".join((inspect.getdoc(task.function) or "A Python task.").split("\n\n")[0].split())
-    schema = json.dumps(task._signature().schema())
+    signature = task._signature()
+    payload, result = _as_text(task, signature.schema), _as_text(task, signature.result_schema)
     options = {name: it for name, it in task._options.items() if it is not None}
     defaults = as_members(
         {it: options.pop(it, None) for it in ("attempt_timeout", "max_attempts", "backoff")}
     )
     return Description(
-        task.name, summary, schema, task.concurrency or 0, task.keep_slot, defaults, sorted(options)
+        task.name, summary, payload, result, task.concurrency or 0, task.keep_slot, defaults, sorted(options)
     )
+
+
+def _as_text(task: Task[..., Any, Any], schema: Callable[[], object]) -> str:
+    """A schema only describes its task, so the task also runs without one."""
+    try:
+        # JSON has no infinity and no NaN, so these become null.
+        return json.dumps(json.loads(json.dumps(schema()), parse_constant=lambda _: None))
+    except Exception as error:
+        print(f"The task {task.name} cannot be described by a schema: {error!r}", file=sys.stderr)
+        return "{}"
 
 
 def end_fork(error: BaseException | None) -> None:

@@ -63,7 +63,10 @@ final class PythonSupervisor {
       for (Task task : tasks) {
         options.put(task.name(), task.declared());
       }
-      return new PythonTasks(tasks.stream().map(this::urlOf).collect(Collectors.toSet()), options);
+      return new PythonTasks(
+          tasks.stream().map(this::urlOf).collect(Collectors.toSet()),
+          options,
+          tasks.stream().collect(Collectors.toMap(Task::name, Task::resultSchema)));
     }
   }
 
@@ -90,6 +93,7 @@ final class PythonSupervisor {
       String path,
       String description,
       String schema,
+      @JsonProperty("result_schema") String resultSchema,
       int concurrency,
       JsonNode defaults,
       @JsonProperty("other_options") List<String> otherOptions) {

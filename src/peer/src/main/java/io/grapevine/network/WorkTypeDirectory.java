@@ -93,7 +93,7 @@ public final class WorkTypeDirectory implements KnownWorkTypes {
     if (fetch == null || System.nanoTime() - fetch.startedNanos() > REFRESH_INTERVAL.toNanos()) {
       var known =
           fetch == null
-              ? new WorkTypeDescription(type, "", "{}", null)
+              ? new WorkTypeDescription(type, "", "{}", "{}", null)
               : fetch.description().join();
       fetch =
           new Fetch(
@@ -115,14 +115,16 @@ public final class WorkTypeDirectory implements KnownWorkTypes {
           new WorkTypeDescription(
               type,
               WellFormedText.shortened(answer.getDescription(), MAX_DESCRIPTION_LENGTH),
-              parse(answer.getPayloadSchema())
-                  .filter(JsonNode::isObject)
-                  .map(JsonNode::toString)
-                  .orElse("{}"),
+              schemaIn(answer.getPayloadSchema()),
+              schemaIn(answer.getResultSchema()),
               parse(answer.getExample()).map(JsonNode::toString).orElse(null)));
     } catch (IOException _) {
       return Optional.empty();
     }
+  }
+
+  private static String schemaIn(String text) {
+    return parse(text).filter(JsonNode::isObject).map(JsonNode::toString).orElse("{}");
   }
 
   private static Optional<JsonNode> parse(String text) {
@@ -146,11 +148,15 @@ public final class WorkTypeDirectory implements KnownWorkTypes {
         WorkTypeAnswer.newBuilder()
             .setDescription(WellFormedText.shortened(own.description(), MAX_DESCRIPTION_LENGTH))
             .build();
-    var whole =
+    var withPayload =
         brief.toBuilder()
             .setPayloadSchema(own.payloadSchema())
             .setExample(Objects.requireNonNullElse(own.example(), ""))
             .build();
-    return whole.getSerializedSize() <= MAX_FRAME ? whole : brief;
+    var whole = withPayload.toBuilder().setResultSchema(own.resultSchema()).build();
+    return List.of(whole, withPayload).stream()
+        .filter(it -> it.getSerializedSize() <= MAX_FRAME)
+        .findFirst()
+        .orElse(brief);
   }
 }

@@ -9,7 +9,9 @@ import java.util.Set;
  *
  * @param urls the URLs at which the tasks accept jobs
  * @param options what each task declares, by its name
+ * @param resultSchemas the JSON Schema of each task's result, by its name
  */
-public record PythonTasks(Set<String> urls, Map<String, DeclaredOptions> options) {
-  public static final PythonTasks NONE = new PythonTasks(Set.of(), Map.of());
+public record PythonTasks(
+    Set<String> urls, Map<String, DeclaredOptions> options, Map<String, String> resultSchemas) {
+  public static final PythonTasks NONE = new PythonTasks(Set.of(), Map.of(), Map.of());
 }

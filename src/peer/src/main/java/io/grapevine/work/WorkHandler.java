@@ -40,6 +40,14 @@ public interface WorkHandler {
     return "{}";
   }
 
+  /**
+   * JSON Schema (draft 2020-12) of the result, as text. It only describes, and is never checked. A
+   * file is a string of the format {@code binary}.
+   */
+  default String resultSchema() {
+    return "{}";
+  }
+
   /** Whether payloads are checked against the schema. If not, it only describes them. */
   default boolean enforcesSchema() {
     return true;

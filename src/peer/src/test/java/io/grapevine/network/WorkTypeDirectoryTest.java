@@ -17,6 +17,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A requester asks a hostile worker about its work types. */
@@ -44,12 +45,14 @@ class WorkTypeDirectoryTest {
         WorkTypeAnswer.newBuilder()
             .setDescription("x".repeat(5_000))
             .setPayloadSchema(schema)
+            .setResultSchema(schema)
             .setExample("}"));
 
     WorkTypeDescription type = list(1).getFirst();
 
     assertThat(type.description()).hasSize(1_000);
     assertThat(type.payloadSchema()).isEqualTo("{}");
+    assertThat(type.resultSchema()).isEqualTo("{}");
     assertThat(type.example()).isNull();
   }
 
@@ -58,7 +61,23 @@ class WorkTypeDirectoryTest {
     answer(WorkTypeAnswer.newBuilder().setDescription("x".repeat(40_000)));
 
     assertThat(list(1))
-        .containsExactly(new WorkTypeDescription(new WorkType("type-0"), "", "{}", null));
+        .containsExactly(new WorkTypeDescription(new WorkType("type-0"), "", "{}", "{}", null));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"10000, true, true", "20000, true, false", "40000, false, false"})
+  void answerThatIsTooLargeLosesTheSchemaOfItsResultFirst(
+      int size, boolean hasPayload, boolean hasResult) throws IOException {
+    String schema = "{\"title\":\"%s\"}".formatted("x".repeat(size));
+    var own = new WorkTypeDescription(new WorkType("type-0"), "", schema, schema, null);
+    var _ =
+        new WorkTypeDirectory(
+            worker.host, List.of(own), List::of, Networks.NO_RESTRICTIONS, NetworkObserver.NONE);
+
+    WorkTypeDescription type = list(1).getFirst();
+
+    assertThat(type.payloadSchema()).isEqualTo(hasPayload ? schema : "{}");
+    assertThat(type.resultSchema()).isEqualTo(hasResult ? schema : "{}");
   }
 
   @Test

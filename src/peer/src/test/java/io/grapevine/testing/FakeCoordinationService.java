@@ -413,6 +413,7 @@ public final class FakeCoordinationService
             new WorkType("echo"),
             "Returns its payload.",
             "{\"type\": [\"object\", \"string\"], \"maxProperties\": 1.50}",
+            "{}",
             "{\"greeting\": \"hello\"}"));
   }
 

@@ -12,7 +12,7 @@ public enum FailureCode {
   DEADLINE_EXCEEDED,
   /** The client cancelled the job. */
   CANCELLED,
-  /** The handler rejected the input; other workers would do so too. */
+  /** The handler rejected the input. If the failure is retryable, another release may accept it. */
   INPUT_REJECTED,
   /** The handler failed. */
   WORK_FAILED,

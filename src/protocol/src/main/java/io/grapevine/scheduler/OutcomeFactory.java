@@ -84,8 +84,7 @@ final class OutcomeFactory {
 
   /** No attempt is left. */
   Outcome usedUp() {
-    return retryable(
-        attempts.last(), FailureCode.ATTEMPTS_EXHAUSTED, lastError() + "The job " + tries());
+    return exhausted("The job " + tries());
   }
 
   /**
@@ -98,13 +97,22 @@ final class OutcomeFactory {
         ("The next retry may begin in %s, but the job has only %s left. Submit it with a longer"
                 + " timeout, or later. The job %s")
             .formatted(seconds(wait), seconds(timeLeft), tries());
-    return retryable(attempts.last(), FailureCode.ATTEMPTS_EXHAUSTED, lastError() + detail);
+    return exhausted(detail);
   }
 
   /** Each worker has tried, and would fail again. */
   Outcome noWorkerLeft() {
-    String detail = lastError() + "No worker can do the job. " + latestEnds();
-    return retryable(attempts.last(), FailureCode.ATTEMPTS_EXHAUSTED, detail);
+    return exhausted("No worker can do the job. " + latestEnds());
+  }
+
+  /** If the last attempt has rejected the input, the client needs to know that most. */
+  private Outcome exhausted(String detail) {
+    FailureCode code =
+        lastFailure()
+            .map(Failure::code)
+            .filter(FailureCode.INPUT_REJECTED::equals)
+            .orElse(FailureCode.ATTEMPTS_EXHAUSTED);
+    return retryable(attempts.last(), code, lastError() + detail);
   }
 
   /** The error of the last attempt that began, on a line of its own; empty if it reported none. */

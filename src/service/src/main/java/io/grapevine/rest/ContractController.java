@@ -1,10 +1,16 @@
 package io.grapevine.rest;
 
 import io.grapevine.coordination.KnownWorkTypes;
+import io.grapevine.coordination.WorkTypeDescription;
+import io.grapevine.job.WorkType;
+import io.grapevine.limits.BoundedMap;
 import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Requires;
 import io.grapevine.rest.problem.Links;
 import jakarta.annotation.security.PermitAll;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.springframework.http.MediaType;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
@@ -14,7 +20,13 @@ import tools.jackson.databind.json.JsonMapper;
 /** Serves the OpenAPI documents to Swagger UI and to generators of clients. */
 @RestController
 final class ContractController {
+  private static final int MAX_REMEMBERED_TYPES = 256;
+
   private final KnownWorkTypes types;
+
+  /** A generated client must not lose an operation because a worker is off for a moment. */
+  private final BoundedMap<WorkType, WorkTypeDescription> shown =
+      new BoundedMap<>(MAX_REMEMBERED_TYPES);
 
   ContractController(KnownWorkTypes types) {
     this.types = types;
@@ -42,6 +54,13 @@ final class ContractController {
   @GetMapping(path = "/v3/api-docs/work-types", produces = MediaType.APPLICATION_JSON_VALUE)
   @Requires(AccessLevel.READ)
   JsonNode workTypes() {
-    return WorkTypesDocument.of(types.all(), Contract.json(Links.to("")));
+    return WorkTypesDocument.of(withEarlier(types.all()), Contract.json(Links.to("")));
+  }
+
+  private synchronized List<WorkTypeDescription> withEarlier(List<WorkTypeDescription> offered) {
+    offered.forEach(it -> shown.putLast(it.type(), it));
+    SortedMap<WorkType, WorkTypeDescription> all = new TreeMap<>(shown);
+    offered.forEach(it -> all.put(it.type(), it));
+    return List.copyOf(all.values());
   }
 }

@@ -6,6 +6,8 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import tools.jackson.core.JacksonException;
@@ -19,8 +21,8 @@ import tools.jackson.databind.node.ObjectNode;
  * and to pass to a generator of clients.
  *
  * <p>Only known keywords with values of the expected form are copied. Those from which Swagger UI
- * would compute a sample of any size, such as {@code pattern} and {@code minItems}, are not. Local
- * references are inlined, so a copy can point at nothing else.
+ * would compute a sample of any size, such as {@code pattern} or a large {@code minItems}, are not.
+ * Local references are inlined, so a copy can point at nothing else.
  */
 final class SafeSchema {
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
@@ -32,11 +34,34 @@ final class SafeSchema {
   private static final Set<String> TYPES =
       Set.of("string", "integer", "number", "boolean", "array", "object");
   private static final Set<String> FORMATS =
-      Set.of("date", "date-time", "uuid", "int32", "int64", "float", "double");
+      Set.of(
+          "date",
+          "date-time",
+          "duration",
+          "uuid",
+          "email",
+          "byte",
+          "int32",
+          "int64",
+          "float",
+          "double");
   private static final Set<String> FILE_FORMATS = Set.of("binary", "path", "file-path");
-  private static final List<String> BOUNDS =
-      List.of(
-          "minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum", "maxLength", "maxItems");
+  private static final List<String> NUMBER_BOUNDS =
+      List.of("minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum");
+
+  /** The largest value that is copied for each bound of a size. */
+  private static final SortedMap<String, Integer> SIZE_BOUNDS =
+      new TreeMap<>(
+          Map.of(
+              "minLength",
+              100,
+              "maxLength",
+              Integer.MAX_VALUE,
+              "minItems",
+              1,
+              "maxItems",
+              Integer.MAX_VALUE));
+
   private static final Pattern NAME = Pattern.compile("(?U)(?!__)\\w[\\w.-]{0,63}");
 
   /** What Markdown, HTML or the detection of links might give a meaning. */
@@ -44,18 +69,32 @@ final class SafeSchema {
       Pattern.compile("[\\p{Punct}&&[^,;'\"()?!%.:-]]|[.:](?=\\S)");
 
   private final JsonNode root;
+  private final boolean isResult;
   private final Set<JsonNode> enclosing = Collections.newSetFromMap(new IdentityHashMap<>());
   private int budget = BUDGET;
 
-  private SafeSchema(JsonNode root) {
+  private SafeSchema(JsonNode root, boolean isResult) {
     this.root = root;
+    this.isResult = isResult;
   }
 
-  /** Returns the copy, which is empty if the schema is malformed or too large. */
+  /** Returns the copy of a payload's schema, which is empty if that is malformed or too large. */
   static ObjectNode of(String schema) {
+    return of(schema, false);
+  }
+
+  /**
+   * The same for a result, in which a file is its link. A result that is only a file has no JSON,
+   * so its copy is empty.
+   */
+  static ObjectNode ofResult(String schema) {
+    return isFile(of(schema)) ? NODES.objectNode() : of(schema, true);
+  }
+
+  private static ObjectNode of(String schema, boolean isResult) {
     try {
       JsonNode root = JsonMapper.shared().readTree(schema);
-      return new SafeSchema(root).copy(root);
+      return new SafeSchema(root, isResult).copy(root);
     } catch (JacksonException | IllegalArgumentException _) {
       return NODES.objectNode();
     }
@@ -104,7 +143,12 @@ final class SafeSchema {
     }
     if (FILE_FORMATS.contains(text(source.path("format")))
         || (source.has("contentMediaType") && !source.has("type"))) {
-      return file();
+      return isResult
+          ? NODES
+              .objectNode()
+              .put("type", "string")
+              .put("description", "A relative link to the file.")
+          : file();
     }
     List<String> types =
         oneOrAll(source.path("type")).stream()
@@ -123,10 +167,29 @@ final class SafeSchema {
     } else if (FORMATS.contains(text(source.path("format")))) {
       copy.set("format", source.get("format"));
     }
-    BOUNDS.stream()
-        .filter(it -> source.path(it).canConvertToInt())
-        .forEach(it -> copy.set(it, source.get(it)));
+    if (isResult && type.equals("integer") && !copy.has("format")) {
+      copy.put("format", "int64"); // A generated client would otherwise fail on a large number.
+    }
+    copyBounds(source, copy);
     return copy;
+  }
+
+  private static void copyBounds(JsonNode source, ObjectNode copy) {
+    for (String name : NUMBER_BOUNDS) {
+      JsonNode bound = source.path(name);
+      if (bound.isInt()
+          || bound.isLong()
+          || (bound.isDouble() && Double.isFinite(bound.doubleValue()))) {
+        copy.set(name, bound);
+      }
+    }
+    SIZE_BOUNDS.forEach(
+        (name, max) -> {
+          JsonNode bound = source.path(name);
+          if (bound.isInt() && bound.intValue() >= 0 && bound.intValue() <= max) {
+            copy.set(name, bound);
+          }
+        });
   }
 
   /** A form cannot send null, so an optional value is shown as the value itself. */
@@ -162,10 +225,18 @@ final class SafeSchema {
         .map(SafeSchema::text)
         .distinct()
         .filter(copy.path("properties")::has)
+        // The copy does not say that a value may be null, so a client must not rely on such a
+        // member.
+        .filter(it -> !isResult || !mayBeNull(source.path("properties").path(it)))
         .forEach(it -> copy.withArrayProperty("required").add(it));
     if (!copy.has("properties") && source.path("additionalProperties").isObject()) {
       copy.set("additionalProperties", copy(source.path("additionalProperties")));
     }
+  }
+
+  private boolean mayBeNull(JsonNode source) {
+    return oneOrAll(source.path("anyOf")).stream()
+        .anyMatch(it -> text(it.path("type")).equals("null"));
   }
 
   /** Only scalars are copied, since Swagger UI would follow a reference even within a value. */

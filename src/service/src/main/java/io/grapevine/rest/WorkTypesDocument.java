@@ -29,9 +29,17 @@ final class WorkTypesDocument {
       List.of("/api/v1/jobs/{id}", "/api/v1/jobs/{id}/result", "/api/v1/jobs/{id}/files/{digest}");
   private static final Set<String> OPTIONS = Set.of("Prefer", "Idempotency-Key", "attemptTimeout");
 
+  /** The statuses that most callers meet. The contract has all. */
+  private static final Set<String> STATUSES =
+      Set.of("200", "202", "400", "401", "404", "409", "410", "429");
+
+  /** The members of a job that its submitter needs to get the result. */
+  private static final Set<String> JOB_MEMBERS =
+      Set.of("id", "type", "status", "waitsFor", "finishedAt", "error", "failure", "result");
+
   private final JsonNode contract;
   private final ObjectNode document = JsonMapper.shared().createObjectNode();
-  private final Set<String> operationIds = new HashSet<>();
+  private final Set<String> names = new HashSet<>();
 
   private WorkTypesDocument(JsonNode contract) {
     this.contract = contract;
@@ -48,8 +56,9 @@ final class WorkTypesDocument {
         .put("title", "Work types")
         .put(
             "description",
-            "The work that the machines of this network offer now. Submit a job, and fetch its"
-                + " result with the id in the answer.")
+            "The work that the machines of this network offer, or have offered since this peer"
+                + " started. A job that is still running answers with 202, so fetch its result by"
+                + " its id.")
         .set("version", contract.at("/info/version"));
     document.set("servers", contract.get("servers"));
     ObjectNode paths = document.putObject("paths");
@@ -58,12 +67,16 @@ final class WorkTypesDocument {
             paths
                 .putObject(SUBMIT.replace("{type}", type.type().name()))
                 .set("post", operationOf(type)));
-    READS.forEach(
-        path -> paths.putObject(path).set("get", contract.path("paths").path(path).get("get")));
-    document
-        .putObject("components")
-        .set("securitySchemes", contract.at("/components/securitySchemes"));
-    addComponentsOf(paths);
+    for (String path : READS) {
+      ObjectNode read = (ObjectNode) contract.path("paths").path(path).get("get").deepCopy();
+      read.withObjectProperty("responses").retain(STATUSES).remove("400");
+      // A client that names this media type would get another shape than the schemas describe.
+      read.withObject("/responses/200/content").remove("application/vnd.grapevine.files+json");
+      paths.putObject(path).set("get", read);
+    }
+    ObjectNode components = document.withObjectProperty("components");
+    components.set("securitySchemes", contract.at("/components/securitySchemes"));
+    addComponentsOf(document);
     return document;
   }
 
@@ -82,8 +95,8 @@ final class WorkTypesDocument {
   private ObjectNode operationOf(WorkTypeDescription type) {
     JsonNode general = contract.path("paths").path(SUBMIT).path("post");
     ObjectNode schema = SafeSchema.of(type.payloadSchema());
-    String operationId = operationIdOf(type.type());
-    ObjectNode operation = document.objectNode().put("operationId", operationId);
+    String name = nameOf(type.type());
+    ObjectNode operation = document.objectNode().put("operationId", "submit" + name);
     operation.putArray("tags").add("work");
     operation
         .put("summary", type.type().name())
@@ -101,32 +114,77 @@ final class WorkTypesDocument {
     if (hasFiles(schema)) {
       addForm(body, schema);
     } else {
-      addJson(body, schema, type, operationId);
+      addJson(body, schema, type, name);
     }
-    return operation.set("responses", general.get("responses"));
+    ObjectNode responses = (ObjectNode) general.get("responses").deepCopy();
+    responses.retain(STATUSES).remove("409");
+    ObjectNode result = SafeSchema.ofResult(type.resultSchema());
+    if (result.has("type") || result.has("anyOf")) {
+      ObjectNode job = jobWith(result, name);
+      responses.withObject("/200/content/application~1json").set("schema", job);
+      responses.withObject("/202/content/application~1json").set("schema", job);
+    }
+    return operation.set("responses", responses);
   }
 
-  /** For example, {@code web-scrape} becomes {@code submitWebScrape}. */
-  private String operationIdOf(WorkType type) {
+  /**
+   * The schema of a job whose {@code result.json} is typed. It is a copy, because generators
+   * disagree on how allOf overrides a member.
+   */
+  private ObjectNode jobWith(ObjectNode result, String name) {
+    ObjectNode output = (ObjectNode) contract.at("/components/schemas/Result").deepCopy();
+    output.withObjectProperty("properties").set("json", orNull(component(name + "Result", result)));
+    ObjectNode job = (ObjectNode) contract.at("/components/schemas/Job").deepCopy();
+    job.put(
+        "description", "The main members of a job. It also has the others that getJob describes.");
+    job.remove(List.of("example", "examples"));
+    job.withObjectProperty("properties")
+        .retain(JOB_MEMBERS)
+        .set("result", orNull(component(name + "Output", output)));
+    job.withArrayProperty("required").removeIf(it -> !JOB_MEMBERS.contains(it.asString()));
+    return component(name + "Job", job);
+  }
+
+  /** Adds a named schema, and returns a reference to it. */
+  private ObjectNode component(String name, ObjectNode schema) {
+    document.withObject("/components/schemas").set(name, schema);
+    return document.objectNode().put("$ref", "#/components/schemas/" + name);
+  }
+
+  private ObjectNode orNull(ObjectNode schema) {
+    ObjectNode either = document.objectNode();
+    either.putArray("anyOf").add(schema).addObject().put("type", "null");
+    return either;
+  }
+
+  /** The unique stem of the names for a type. For example, {@code web-scrape} gives WebScrape. */
+  private String nameOf(WorkType type) {
     String plain =
         Stream.of(type.name().split("[.-]", -1))
             .map(StringUtils::capitalize)
-            .collect(Collectors.joining("", "submit", ""));
-    String id = plain;
-    for (int number = 2; !operationIds.add(id.toLowerCase(Locale.ROOT)); number++) {
-      id = plain + number;
+            .collect(Collectors.joining());
+    String name = plain;
+    for (int number = 2;
+        isInContract(name) || !names.add(name.toLowerCase(Locale.ROOT));
+        number++) {
+      name = plain + number;
     }
-    return id;
+    return name;
+  }
+
+  private boolean isInContract(String name) {
+    return Stream.of("Job", "Output", "Payload", "Result")
+        .anyMatch(it -> contract.at("/components/schemas").has(name + it));
   }
 
   private static void addJson(
-      ObjectNode body, ObjectNode schema, WorkTypeDescription type, String operationId) {
+      ObjectNode body, ObjectNode schema, WorkTypeDescription type, String name) {
     ObjectNode content = body.putObject("content");
     ObjectNode json = content.putObject(Content.JSON).set("schema", schema);
     exampleOf(type).ifPresent(it -> json.set("example", it));
     if (schema.has("properties") || schema.has("anyOf")) {
       // The name that a generator would choose for this class collides with one of its own.
-      schema.put("title", operationId.replaceFirst("submit", "") + "Payload");
+      schema.put("title", name + "Payload");
     } else if (!schema.has("type")) {
       // With a form as the second choice, a generated Java client would not compile.
       content.putObject(Content.BINARY).set("schema", SafeSchema.file());

@@ -85,6 +85,7 @@ class EndpointConfiguration {
             configured.description(),
             "Posts the payload to an HTTP endpoint and returns its answer."),
         Objects.requireNonNullElse(schema, "true"),
+        python.resultSchemas().getOrDefault(name, "{}"),
         configured.enforceSchema(),
         example == null && schema == null ? "{\"message\": \"hello\"}" : example,
         configured.concurrency(),

@@ -40,7 +40,7 @@ window.workTypesPlugin = system => {
   /** A list of files starts with one chooser. */
   const blank = field => field.default ?? (field.items ? (field.items.format === 'binary' ? [''] : []) : '');
 
-  /** Swagger UI would fill a request with samples such as "string" and 0, which would replace the handler's defaults. */
+  /** Swagger UI would fill a form with samples such as "string" and 0, which would replace the handler's defaults. */
   const sparing = usual => (source, mediaType, options, example) => {
     if (!source || !options?.includeWriteOnly || example !== undefined || !isWorkTypes(system.specSelectors.url())) {
       return usual(source, mediaType, options, example);
@@ -49,12 +49,11 @@ window.workTypesPlugin = system => {
     if (!mediaType) {
       return blank(schema);
     }
-    const fields = Object.entries(schema.properties ?? {});
-    if (mediaType === 'multipart/form-data') {
-      return JSON.stringify(Object.fromEntries(fields.map(([name, field]) => [name, blank(field)])));
+    if (mediaType !== 'multipart/form-data') {
+      return usual(source, mediaType, options);
     }
-    const shown = fields.filter(([name, field]) => schema.required?.includes(name) || 'default' in field);
-    return usual(fields.length ? { ...schema, properties: Object.fromEntries(shown) } : schema, mediaType, options);
+    const fields = Object.entries(schema.properties ?? {});
+    return JSON.stringify(Object.fromEntries(fields.map(([name, field]) => [name, blank(field)])));
   };
 
   /**

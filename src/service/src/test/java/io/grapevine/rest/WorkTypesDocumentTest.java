@@ -4,12 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.job.WorkType;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.mock.web.MockHttpServletRequest;
+import org.springframework.web.context.request.RequestContextHolder;
+import org.springframework.web.context.request.ServletRequestAttributes;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -88,8 +93,68 @@ class WorkTypesDocumentTest {
         .allMatch(it -> document.at(it.substring(1)).isObject());
   }
 
+  @Test
+  void responseTypesTheResultWithAPlainStringForEachFileAndListsFewStatuses() {
+    String result =
+        """
+        {"type":"object","required":["pdf","note"],"properties":{"pdf":{"type":"string","format":"path"},
+        "note":{"anyOf":[{"type":"string"},{"type":"null"}]},"size":{"type":"integer"}}}\
+        """;
+
+    JsonNode document = document(returning("print", result));
+
+    JsonNode responses = operation(document, "print").path("responses");
+    assertThat(responses.propertyNames()).containsExactly("200", "202", "400", "401", "429");
+    JsonNode job =
+        document.at(
+            responses.at("/200/content/application~1json/schema/$ref").asString().substring(1));
+    JsonNode output =
+        document.at(job.at("/properties/result/anyOf/0/$ref").asString().substring(1));
+    JsonNode value =
+        document.at(output.at("/properties/json/anyOf/0/$ref").asString().substring(1));
+    assertThat(value.at("/properties/pdf").propertyNames()).containsExactly("type", "description");
+    assertThat(value.at("/properties/size/format").asString()).isEqualTo("int64");
+    assertThat(value.path("required")).hasToString("[\"pdf\"]");
+    assertThat(document.findValuesAsString("$ref"))
+        .allMatch(it -> document.at(it.substring(1)).isObject());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"{}", "{", "{\"type\":\"string\",\"format\":\"binary\"}"})
+  void resultThatIsUnknownOrOneFileLeavesTheGeneralJob(String result) {
+    assertThat(
+            operation(document(returning("any", result)), "any")
+                .at("/responses/200/content/application~1json/schema/$ref")
+                .asString())
+        .isEqualTo("#/components/schemas/Job");
+  }
+
+  @Test
+  void typeStaysInTheDocumentWithoutAWorkerUntilOfferedTypesDisplaceIt() {
+    List<WorkTypeDescription> offered = new ArrayList<>(List.of(type("old", "{}", null)));
+    var controller = new ContractController(() -> offered);
+    RequestContextHolder.setRequestAttributes(
+        new ServletRequestAttributes(new MockHttpServletRequest()));
+    try {
+      var _ = controller.workTypes();
+      offered.clear();
+      assertThat(controller.workTypes().findValuesAsString("operationId")).contains("submitOld");
+
+      IntStream.range(0, 300).forEach(it -> offered.add(type("new" + it, "{}", null)));
+      assertThat(controller.workTypes().findValuesAsString("operationId"))
+          .contains("submitNew0", "submitNew299")
+          .doesNotContain("submitOld");
+    } finally {
+      RequestContextHolder.resetRequestAttributes();
+    }
+  }
+
+  private static WorkTypeDescription returning(String name, String resultSchema) {
+    return new WorkTypeDescription(new WorkType(name), "", "{}", resultSchema, null);
+  }
+
   private static WorkTypeDescription type(String name, String schema, @Nullable String example) {
-    return new WorkTypeDescription(new WorkType(name), "<script>", schema, example);
+    return new WorkTypeDescription(new WorkType(name), "<script>", schema, "{}", example);
   }
 
   /** The document as a client reads it. */

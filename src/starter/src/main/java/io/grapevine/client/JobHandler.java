@@ -15,10 +15,11 @@ import java.lang.annotation.Target;
  * }
  *
  * <p>The method may take the payload, a {@link JobContext}, both or neither. Payload and result are
- * JSON, by the application's mapper. If this instance cannot read a payload, the attempt fails and
- * is repeated, since another version may read it. The method is called through the bean's proxy, so
- * {@code @Transactional} applies. It must not be private, static or final, and the job ends when it
- * returns, so it must not return a future.
+ * JSON, by the application's mapper. A payload with {@code @Valid} or constraints is checked by the
+ * application's Bean Validation. If it is unreadable or invalid, the attempt fails with {@code
+ * INPUT_REJECTED} and is repeated, since another version may accept it. The method is called
+ * through the bean's proxy, so {@code @Transactional} applies. It must not be private, static or
+ * final, and the job ends when it returns, so it must not return a future.
  *
  * <p>If it throws, the job is tried again while it has attempts left. A {@link WorkException} can
  * say otherwise. A job may run more than once, and several jobs run at the same time.

@@ -3,8 +3,8 @@ package io.grapevine.client;
 import java.time.Duration;
 
 /**
- * Lets a handler say what should follow its failure. After any other exception, the job is tried
- * again.
+ * Lets a handler say what should follow its failure. The first one in the chain of causes decides,
+ * so it may be thrown within a future. After any other exception, the job is tried again.
  */
 public final class WorkException extends RuntimeException {
   private static final long serialVersionUID = 1L;

@@ -1,6 +1,5 @@
 package io.grapevine.starter;
 
-import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.client.FanOut;
@@ -31,6 +30,9 @@ import io.grapevine.work.WorkResult;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.lang.annotation.Annotation;
+import java.lang.reflect.AnnotatedParameterizedType;
+import java.lang.reflect.AnnotatedType;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -41,32 +43,40 @@ import java.time.Duration;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
 import java.util.concurrent.Future;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
+import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.aop.support.AopUtils;
-import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.convert.DurationStyle;
 import org.springframework.core.GenericTypeResolver;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.ReactiveAdapterRegistry;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.AnnotatedMethod;
 import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.function.SingletonSupplier;
+import org.springframework.validation.annotation.Validated;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JavaType;
 
@@ -81,7 +91,10 @@ final class MethodHandler implements WorkHandler {
   /** A stored stack trace has so many frames of each cause. */
   private static final int MAX_FRAMES = 12;
 
-  private final BeanFactory beans;
+  /** A chain of causes may have a cycle. */
+  private static final int MAX_CAUSES = 100;
+
+  private final ListableBeanFactory beans;
   private final Payloads json;
   private final Supplier<List<JobInterceptor>> interceptors;
   private final JobOptions defaults;
@@ -92,6 +105,8 @@ final class MethodHandler implements WorkHandler {
   private final @Nullable Cron cron;
   private final @Nullable JavaType payloadType;
   private final String payloadSchema;
+  private final String resultSchema;
+  private final boolean isValidated;
 
   private MethodHandler(
       ConfigurableListableBeanFactory beans,
@@ -142,7 +157,71 @@ final class MethodHandler implements WorkHandler {
     Stream.of(method.getParameterTypes()).forEach(PathModule::requireNoStream);
     PathModule.requireNoStream(method.getReturnType());
     this.payloadType = payloads.isEmpty() ? null : json.json().constructType(payloads.getFirst());
-    this.payloadSchema = payloadType == null ? "{}" : json.schema(payloadType);
+    this.payloadSchema = payloadType == null ? "{}" : schemaOf(payloadType, payloadAnnotations());
+    this.resultSchema =
+        resultSchemaOf(GenericTypeResolver.resolveType(method.getGenericReturnType(), beanType));
+    this.isValidated = hasConstraints() && hasValidator();
+  }
+
+  private Annotation[] payloadAnnotations() {
+    return Stream.of(new AnnotatedMethod(method).getMethodParameters())
+        .filter(it -> it.getParameterType() != JobContext.class)
+        .flatMap(it -> Stream.of(it.getParameterAnnotations()))
+        .toArray(Annotation[]::new);
+  }
+
+  /** The result of a job that splits is that of its children, so it is unknown here. */
+  private String resultSchemaOf(Type returned) {
+    JavaType result = json.json().constructType(returned);
+    boolean isValue =
+        Stream.of(void.class, Void.class, FanOut.class, WorkResult.class)
+            .noneMatch(result::hasRawClass);
+    return isValue ? schemaOf(result) : "{}";
+  }
+
+  /** A schema only describes the handler, so the handler also runs without one. */
+  private String schemaOf(JavaType described, Annotation... annotations) {
+    try {
+      return json.schemas().of(described, annotations).toString();
+    } catch (RuntimeException | LinkageError failed) {
+      LOG.warn("{} has no schema for {}: {}", this, described.toCanonical(), failed.toString());
+      return "{}";
+    }
+  }
+
+  /** Whether the payload, or an element of it, has a constraint or is marked for validation. */
+  private boolean hasConstraints() {
+    Stream<Annotation> ofElements =
+        Stream.of(method.getAnnotatedParameterTypes()).flatMap(MethodHandler::annotationsWithin);
+    var all =
+        MergedAnnotations.from(
+            Stream.concat(Stream.of(payloadAnnotations()), ofElements).toArray(Annotation[]::new));
+    return Stream.of(
+            "jakarta.validation.Valid", "jakarta.validation.Constraint", Validated.class.getName())
+        .anyMatch(all::isPresent);
+  }
+
+  private static Stream<Annotation> annotationsWithin(AnnotatedType type) {
+    AnnotatedType[] elements =
+        type instanceof AnnotatedParameterizedType generic
+            ? generic.getAnnotatedActualTypeArguments()
+            : new AnnotatedType[0];
+    return Stream.concat(
+        Stream.of(type.getAnnotations()),
+        Stream.of(elements).flatMap(MethodHandler::annotationsWithin));
+  }
+
+  private boolean hasValidator() {
+    boolean hasOne =
+        ClassUtils.isPresent("jakarta.validation.Validator", getClass().getClassLoader())
+            && PayloadValidator.isAvailable(beans);
+    if (!hasOne) {
+      LOG.warn(
+          "The payload of {} is not validated, because the application has no validator. Add the"
+              + " dependency org.springframework.boot:spring-boot-starter-validation.",
+          this);
+    }
+    return hasOne;
   }
 
   /**
@@ -250,6 +329,23 @@ final class MethodHandler implements WorkHandler {
   }
 
   @Override
+  public String resultSchema() {
+    return resultSchema;
+  }
+
+  /** The texts of Swagger's {@code @Operation}, which the application need not have. */
+  @Override
+  public String description() {
+    var operation =
+        MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY)
+            .get("io.swagger.v3.oas.annotations.Operation");
+    return Stream.of("summary", "description")
+        .flatMap(it -> operation.getValue(it, String.class).stream())
+        .collect(Collectors.joining(" "))
+        .strip();
+  }
+
+  @Override
   public int concurrency() {
     return concurrency;
   }
@@ -292,18 +388,38 @@ final class MethodHandler implements WorkHandler {
     Object bean = beans.getBean(beanName);
     Method invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
     ReflectionUtils.makeAccessible(invocable);
-    Object[] arguments =
-        Stream.of(method.getParameterTypes())
-            .map(
-                parameter ->
-                    parameter == JobContext.class
-                        ? context
-                        : json.read(
-                            context.job().payload(),
-                            requireNonNull(payloadType),
-                            files -> layOut(files, context.job())))
-            .toArray();
-    return invocable.invoke(bean, arguments);
+    return invocable.invoke(bean, argumentsFor(bean, context));
+  }
+
+  /** A rejected payload is tried again, since another release of the application may accept it. */
+  private @Nullable Object[] argumentsFor(Object bean, ClientViews.Context context) {
+    try {
+      WorkContext job = context.job();
+      Object payload =
+          payloadType == null
+              ? null
+              : json.read(job.payload(), payloadType, files -> layOut(files, job));
+      @Nullable Object[] arguments =
+          Stream.of(method.getParameterTypes())
+              .map(it -> it == JobContext.class ? context : payload)
+              .toArray();
+      if (isValidated) {
+        // An interface proxy is no instance of the class that has the constraints.
+        PayloadValidator.check(
+            beans,
+            AopUtils.isJdkDynamicProxy(bean)
+                ? requireNonNullElse(AopProxyUtils.getSingletonTarget(bean), bean)
+                : bean,
+            method,
+            arguments);
+      }
+      return arguments;
+    } catch (IllegalArgumentException rejected) {
+      throw new WorkFailedException(
+              Failure.transientFailure(
+                  FailureCode.INPUT_REJECTED, String.valueOf(rejected.getMessage())))
+          .causedBy(rejected);
+    }
   }
 
   private static List<Path> layOut(List<FileEntry> files, WorkContext job) {
@@ -356,8 +472,15 @@ final class MethodHandler implements WorkHandler {
   }
 
   private RuntimeException failure(Throwable thrown, WorkContext job) {
+    // A future wraps what its task has thrown, and so do many libraries.
+    Throwable verdict =
+        Stream.iterate(thrown, Objects::nonNull, Throwable::getCause)
+            .limit(MAX_CAUSES)
+            .filter(WorkException.class::isInstance)
+            .findFirst()
+            .orElse(thrown);
     Failure failure =
-        switch (thrown) {
+        switch (verdict) {
           case WorkException it ->
               new Failure(
                   it.kind() == WorkException.Kind.THROTTLED

@@ -14,11 +14,7 @@ import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.math.BigDecimal;
 import java.nio.file.Path;
-import java.time.Instant;
-import java.time.LocalDate;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
@@ -28,13 +24,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.Assert;
-import org.springframework.util.ClassUtils;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.databind.BeanProperty;
@@ -49,8 +44,6 @@ import tools.jackson.databind.annotation.JsonDeserialize;
 import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.cfg.EnumFeature;
 import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.jsonFormatVisitors.JsonFormatVisitorWrapper;
-import tools.jackson.databind.jsonFormatVisitors.JsonObjectFormatVisitor;
 import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.databind.util.RawValue;
 
@@ -60,35 +53,10 @@ import tools.jackson.databind.util.RawValue;
  * a setting would lose data, or refuse what an earlier version has written.
  */
 final class Payloads {
-  /** A schema describes so many levels of a payload. */
-  private static final int MAX_DEPTH = 5;
-
-  private static final Map<Class<?>, String> SCALARS =
-      Map.of(
-          String.class,
-          "string",
-          Boolean.class,
-          "boolean",
-          Integer.class,
-          "integer",
-          Long.class,
-          "integer",
-          Double.class,
-          "number",
-          Float.class,
-          "number",
-          UUID.class,
-          "string",
-          Instant.class,
-          "string",
-          LocalDate.class,
-          "string",
-          BigDecimal.class,
-          "number");
-
   private static final Set<String> BLANK = Set.of("", "0", "0.0", "false");
 
   private final JsonMapper json;
+  private final TypeSchemas schemas;
   private final Map<Class<?>, List<BeanProperty>> checkedMembers = new ConcurrentHashMap<>();
 
   Payloads(JsonMapper application) {
@@ -110,6 +78,11 @@ final class Payloads {
             // The items of a batch have one line each.
             .disable(SerializationFeature.INDENT_OUTPUT)
             .build();
+    schemas = new TypeSchemas(json);
+  }
+
+  TypeSchemas schemas() {
+    return schemas;
   }
 
   JsonMapper json() {
@@ -223,7 +196,7 @@ final class Payloads {
 
   /** The members that do not say themselves how they are read. */
   private List<BeanProperty> plainMembers(Class<?> type) {
-    return members(json.constructType(type)).stream()
+    return schemas.members(json.constructType(type)).stream()
         .filter(
             it ->
                 !it.isVirtual()
@@ -256,8 +229,23 @@ final class Payloads {
       return value;
     } catch (JacksonException unfit) {
       throw new IllegalArgumentException(
-          "This instance cannot read the payload: " + unfit.getOriginalMessage(), unfit);
+          "This instance cannot read the payload%s: %s"
+              .formatted(fieldOf(unfit), unfit.getOriginalMessage()),
+          unfit);
     }
+  }
+
+  /** Such as " at lines[2].quantity", or nothing if the whole payload does not fit. */
+  private static String fieldOf(JacksonException unfit) {
+    String field =
+        unfit.getPath().stream()
+            .map(
+                it ->
+                    it.getPropertyName() == null
+                        ? "[" + it.getIndex() + "]"
+                        : "." + it.getPropertyName())
+            .collect(Collectors.joining());
+    return field.isEmpty() ? "" : " at " + field.replaceFirst("^\\.", "");
   }
 
   /** Reads a value, with a copy of each file. A raw body counts as a file if a path is wanted. */
@@ -297,7 +285,7 @@ final class Payloads {
    * payload is a text with JSON.
    */
   private JsonNode fitFields(JsonNode fields, JavaType type, Set<String> paths) {
-    JsonNode schema = describe(type, Set.of());
+    JsonNode schema = schemas.of(type);
     if (schema.has("items") && fields.size() == 1) {
       return fitField(fields.iterator().next(), schema);
     }
@@ -373,79 +361,5 @@ final class Payloads {
     return value.isContainer()
         ? value.valueStream().allMatch(Payloads::isBlank)
         : value.isNull() || BLANK.contains(value.asString("").strip());
-  }
-
-  /**
-   * A JSON Schema that describes the members of a payload for people and forms. Nothing is checked
-   * against it.
-   */
-  String schema(JavaType type) {
-    return describe(type, Set.of()).toString();
-  }
-
-  private ObjectNode describe(JavaType type, Set<JavaType> enclosing) {
-    ObjectNode schema = json.createObjectNode();
-    Class<?> raw = ClassUtils.resolvePrimitiveIfNecessary(type.getRawClass());
-    Set<JavaType> path = new HashSet<>(enclosing);
-    if (!path.add(type) || path.size() > MAX_DEPTH) {
-      return schema;
-    }
-    if (raw.isEnum()) {
-      schema.set("enum", json.valueToTree(raw.getEnumConstants()));
-    } else if (PathModule.isFile(raw)) {
-      schema.put("type", "string").put("format", "binary");
-    } else if (SCALARS.containsKey(raw)) {
-      schema.put("type", SCALARS.get(raw));
-      if (raw == Long.class) {
-        schema.put("format", "int64");
-      }
-    } else if (type.isMapLikeType()) {
-      schema
-          .put("type", "object")
-          .set("additionalProperties", describe(type.getContentType(), path));
-    } else if (type.isReferenceType()) {
-      return describe(type.getContentType(), enclosing);
-    } else if (type.isCollectionLikeType()
-        || (type.isArrayType() && raw != byte[].class && raw != char[].class)) {
-      schema.put("type", "array").set("items", describe(type.getContentType(), path));
-    } else {
-      for (BeanProperty member : members(type)) {
-        schema
-            .put("type", "object")
-            .withObjectProperty("properties")
-            .set(member.getName(), describe(member.getType(), path));
-      }
-    }
-    return schema;
-  }
-
-  private List<BeanProperty> members(JavaType type) {
-    List<BeanProperty> members = new ArrayList<>();
-    var collector =
-        new JsonObjectFormatVisitor.Base(null) {
-          @Override
-          public void property(BeanProperty member) {
-            members.add(member);
-          }
-
-          @Override
-          public void optionalProperty(BeanProperty member) {
-            members.add(member);
-          }
-        };
-    try {
-      json.acceptJsonFormatVisitor(
-          type,
-          new JsonFormatVisitorWrapper.Base() {
-            @Override
-            public JsonObjectFormatVisitor expectObjectFormat(JavaType visited) {
-
-              return collector;
-            }
-          });
-    } catch (JacksonException _) {
-      // A type that can only be read stays without a description.
-    }
-    return members;
   }
 }

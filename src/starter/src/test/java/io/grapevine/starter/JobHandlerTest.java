@@ -25,10 +25,15 @@ import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.peer.Schedules;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.FailureCode;
 import io.grapevine.job.WorkType;
 import io.grapevine.starter.TestApplications.WithDatabase;
 import io.grapevine.starter.settings.WorkerProperties;
 import io.grapevine.testing.DocumentedCode;
+import jakarta.validation.Valid;
+import jakarta.validation.constraints.Min;
+import jakarta.validation.constraints.NotBlank;
+import jakarta.validation.constraints.NotNull;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -46,15 +51,22 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.LoggerFactory;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.validation.annotation.Validated;
+import org.springframework.validation.beanvalidation.LocalValidatorFactoryBean;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Annotated methods in one application that has {@code grapevine.test=true}. */
 @Tag("slow")
@@ -64,6 +76,8 @@ class JobHandlerTest {
   private static JobClient jobs;
 
   record Pet(String name, int age) {}
+
+  record Order(@Min(1) int quantity, @NotNull Path scan) {}
 
   abstract static class Describer<T> {
     @JobHandler("inherited")
@@ -80,6 +94,26 @@ class JobHandlerTest {
     Handlers(JdbcClient sql) {
       this.sql = sql;
       sql.sql("CREATE TABLE pets (name VARCHAR(20))").update();
+    }
+
+    @JobHandler(value = "order", maxAttempts = 2, backoff = "1ms")
+    int order(@Valid Order order) {
+      return order.quantity();
+    }
+
+    @JobHandler(value = "names", maxAttempts = 1)
+    void names(List<@NotBlank String> names) {}
+
+    @JobHandler(value = "grouped", maxAttempts = 1)
+    void grouped(JobContext job, @Validated Order order) {}
+
+    @JobHandler("declined")
+    void declined() {
+      CompletableFuture.runAsync(
+              () -> {
+                throw WorkException.permanent("The card was declined.");
+              })
+          .join();
     }
 
     @JobHandler("payload")
@@ -214,7 +248,9 @@ class JobHandlerTest {
             "grapevine.network.listen=/ip4/192.0.2.1/tcp/4001",
             "none.cron=0 3 29 2 *",
             "database.url=" + TestApplications.freshH2Url());
-    context = APPLICATIONS.start(settings, WithDatabase.class, Handlers.class);
+    context =
+        APPLICATIONS.start(
+            settings, WithDatabase.class, LocalValidatorFactoryBean.class, Handlers.class);
     jobs = context.getBean(JobClient.class);
   }
 
@@ -355,6 +391,47 @@ class JobHandlerTest {
     assertThatIllegalStateException()
         .isThrownBy(() -> items.getLast().as(Pet.class))
         .withMessageContaining("the age is negative");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          order   | {"quantity":-5}     | quantity must be greater than or equal to 1; scan must not be null
+          order   | {"quantity":"many"} | cannot read the payload at quantity
+          names   | ["a"," "]           | [1] must not be blank
+          grouped | {"quantity":1}      | The payload is invalid: scan must not be null
+          """)
+  void payloadThatIsInvalidOrUnreadableIsRejectedWithItsField(
+      String type, String payload, String error) {
+    JobId id = jobs.submit(type, JsonMapper.shared().readTree(payload));
+
+    assertThatThrownBy(() -> jobs.await(id, PATIENCE)).hasMessageContaining(error);
+    var job = context.getBean(Peer.class).store().find(ClientViews.internal(id)).orElseThrow();
+    assertThat(job.outcome().failure().code()).isEqualTo(FailureCode.INPUT_REJECTED);
+    assertThat(job.attempts()).hasSize(type.equals("order") ? 2 : 1);
+  }
+
+  @Test
+  void workExceptionWithinAFutureDecides() {
+    assertThatThrownBy(() -> run("declined", null)).hasMessageEndingWith("The card was declined.");
+  }
+
+  @Test
+  @ExtendWith(OutputCaptureExtension.class)
+  void startWarnsOfAPayloadThatNothingValidates(CapturedOutput output) {
+    try (var applications = new TestApplications()) {
+      var _ = applications.start(List.of("grapevine.test=true"), Unchecked.class);
+    }
+
+    assertThat(output)
+        .contains("Unchecked.handle is not validated", "spring-boot-starter-validation");
+  }
+
+  static class Unchecked {
+    @JobHandler("unchecked")
+    void handle(@Min(1) int number) {}
   }
 
   @Test

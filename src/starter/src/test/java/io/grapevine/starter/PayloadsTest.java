@@ -235,7 +235,8 @@ class PayloadsTest {
   }
 
   private static JsonSchema schema(Class<?> type) {
-    return JsonSchema.compile(PAYLOADS.schema(PAYLOADS.json().constructType(type)));
+    return JsonSchema.compile(
+        PAYLOADS.schemas().of(PAYLOADS.json().constructType(type)).toString());
   }
 
   private static String write(Object payload) {

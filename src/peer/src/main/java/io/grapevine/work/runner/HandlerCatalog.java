@@ -8,6 +8,7 @@ import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.JsonText;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.work.DeclaredOptions;
 import io.grapevine.work.PayloadInspector;
@@ -168,7 +169,10 @@ public final class HandlerCatalog implements WorkCatalog {
       if (handler.concurrency() < 0) {
         throw new IllegalArgumentException("the work type " + type + " has a negative concurrency");
       }
-      JsonSchema schema = compile(type, handler.payloadSchema());
+      // A schema that only describes may have what the validator refuses, such as a Python regex.
+      boolean onlyDescribes =
+          !handler.enforcesSchema() && JsonText.isValue(handler.payloadSchema().getBytes(UTF_8));
+      JsonSchema schema = compile(type, onlyDescribes ? "true" : handler.payloadSchema());
       String example = handler.example();
       List<PayloadError> errors =
           example == null
@@ -181,7 +185,12 @@ public final class HandlerCatalog implements WorkCatalog {
       }
       return new Entry(
           handler,
-          new WorkTypeDescription(type, handler.description(), handler.payloadSchema(), example),
+          new WorkTypeDescription(
+              type,
+              handler.description(),
+              handler.payloadSchema(),
+              handler.resultSchema(),
+              example),
           schema);
     }
 

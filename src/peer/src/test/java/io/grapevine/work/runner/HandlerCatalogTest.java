@@ -145,8 +145,10 @@ class HandlerCatalogTest {
                 new TestHandler(new WorkType("ant"), "true", "2", 5, job -> WorkResult.json(2))));
     assertThat(both.all())
         .containsExactly(
-            new WorkTypeDescription(new WorkType("ant"), "Does what a test wants.", "true", "2"),
-            new WorkTypeDescription(new WorkType("zebra"), "Does what a test wants.", "{}", "1"));
+            new WorkTypeDescription(
+                new WorkType("ant"), "Does what a test wants.", "true", "{}", "2"),
+            new WorkTypeDescription(
+                new WorkType("zebra"), "Does what a test wants.", "{}", "{}", "1"));
     assertThat(both.concurrency())
         .containsEntry(new WorkType("ant"), 5)
         .containsEntry(new WorkType("zebra"), 3);
@@ -221,7 +223,7 @@ class HandlerCatalogTest {
     }
 
     assertThat(new HandlerCatalog(List.of(new Minimal(TestHandler.TYPE))).all())
-        .containsExactly(new WorkTypeDescription(TestHandler.TYPE, "", "{}", null));
+        .containsExactly(new WorkTypeDescription(TestHandler.TYPE, "", "{}", "{}", null));
   }
 
   @Test

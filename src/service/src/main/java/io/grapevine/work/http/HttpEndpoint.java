@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param headers the headers that each request carries, such as API keys
  * @param payloadSchema the JSON Schema (draft 2020-12) of the payload, as text; {@code true} allows
  *     any JSON
+ * @param resultSchema the same for the result, which it only describes
  * @param enforcesSchema false if the endpoint checks its payloads itself
  * @param example a valid payload; null if there is none
  * @param concurrency the number of concurrent jobs; 0 to let the worker find the best number
@@ -26,6 +27,7 @@ public record HttpEndpoint(
     Map<String, String> headers,
     String description,
     String payloadSchema,
+    String resultSchema,
     boolean enforcesSchema,
     @Nullable String example,
     int concurrency,

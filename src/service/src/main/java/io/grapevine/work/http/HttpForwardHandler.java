@@ -80,6 +80,11 @@ public final class HttpForwardHandler implements ReadinessReporter {
   }
 
   @Override
+  public String resultSchema() {
+    return endpoint.resultSchema();
+  }
+
+  @Override
   public @Nullable String example() {
     return endpoint.example();
   }

@@ -84,7 +84,7 @@ class HttpForwardHandlerTest {
 
   static HttpEndpoint endpoint(String url, Map<String, String> headers) {
     return new HttpEndpoint(
-        TYPE, HttpUrl.parse(url), headers, "Shortens.", "true", true, "1", 2, false);
+        TYPE, HttpUrl.parse(url), headers, "Shortens.", "true", "{}", true, "1", 2, false);
   }
 
   private void answer(int status, String type, byte[] body) {

@@ -72,7 +72,7 @@ class PythonExampleTest {
 
   private HttpForwardHandler handler(WorkType type, String url) throws Exception {
     HttpEndpoint endpoint =
-        new HttpEndpoint(type, HttpUrl.parse(url), Map.of(), "", "true", true, "1", 4, false);
+        new HttpEndpoint(type, HttpUrl.parse(url), Map.of(), "", "true", "{}", true, "1", 4, false);
     return new HttpForwardHandler(
         endpoint, client, new EndpointSlots(endpoint, client), DeclaredOptions.NONE);
   }
