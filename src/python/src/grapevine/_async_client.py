@@ -71,6 +71,8 @@ SLOWEST_BYTES_PER_SECOND = 50_000
 _ANYTHING = Decoder(Any)
 _NO_ROOM = (429, 503)
 _WAITS_FOR_DISK_SPACE = ("DISK_FULL", "RETAINED_RESULTS", "OLDER_SPLIT_JOB")
+# Any string of a result may look like a link, so files are taken only from the peer's own list.
+_LISTED = {"Accept": f"{WITH_FILES}, */*;q=0.1"}
 
 
 class AsyncClient:
@@ -432,8 +434,8 @@ class AsyncJob(Generic[R]):
 
     async def _download_all(self, layout: Layout, deadline: float) -> Any:
         """Returns the result with an `Upload` in the place of each file."""
-        path, accept = f"{self._path}/result", {"Accept": f"{WITH_FILES}, */*;q=0.1"}
-        listing = (await self._client._send("GET", path, deadline=deadline, headers=accept)).json()
+        path = f"{self._path}/result"
+        listing = (await self._client._send("GET", path, deadline=deadline, headers=_LISTED)).json()
         return parse(await self._download_listed(listing, JSON, layout, deadline), layout)
 
     async def _payload(self, type: str, folder: Path) -> Body:
@@ -504,7 +506,7 @@ class AsyncJob(Generic[R]):
         position, give_up = 0, math.inf
         while True:
             rest = {"Range": f"bytes={position}-"} if position else {}
-            async with self._stream(part, deadline=deadline, headers=rest) as response:
+            async with self._stream(part, deadline=deadline, headers=_LISTED | rest) as response:
                 if headers is not None:
                     headers.update(response.headers)
                 at = position if response.status_code == 206 else 0  # A proxy may ignore the range.

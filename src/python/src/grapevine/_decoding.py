@@ -86,12 +86,14 @@ class Decoder:
     def __init__(self, annotation: Any) -> None:
         self.adapter: TypeAdapter[Any] = TypeAdapter(annotation)
         self.schema: Schema = {}
+        self.schema_error: Exception | None = None
         try:
             self.schema = self.adapter.json_schema()
         except Exception as error:
             # A type works without a schema, unless it refers to one that is not defined.
             if getattr(error, "code", None) == "class-not-fully-defined":
                 raise
+            self.schema_error = error
         are_files = [it.get("format") in {"binary", *_PATHS} for it in self._alternatives([self.schema])]
         self.may_be_file, self.is_file = any(are_files), all(are_files)
         self.is_untyped = {} in self._alternatives([self.schema])

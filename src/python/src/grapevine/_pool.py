@@ -320,7 +320,6 @@ def layout(tasks: dict[str, Description]) -> dict[str, Any]:
             it.defaults,
             it.other_options,
             json.loads(it.schema, object_hook=without_prose),
-            json.loads(it.result_schema, object_hook=without_prose),
         )
         for name, it in tasks.items()
     }

@@ -17,11 +17,18 @@ from types import SimpleNamespace
 from typing import Any, Optional, get_type_hints
 
 from pydantic import PydanticUserError, TypeAdapter
+from pydantic.json_schema import GenerateJsonSchema
 
 from grapevine._content import encode, encode_arguments, is_open_file
 from grapevine._decoding import Decoder, Field, Upload, as_upload, parse
 from grapevine._errors import Mismatch
 from grapevine._forms import ARGUMENTS, BINARY, JSON, PIPED, Body, Layout
+
+
+class _ResultSchema(GenerateJsonSchema):
+    def datetime_schema(self, schema: Any) -> dict[str, Any]:
+        """The format date-time promises an offset, which `datetime.now()` lacks."""
+        return {"type": "string"}
 
 
 class Signature:
@@ -82,6 +89,10 @@ class Signature:
             **definitions,
         }
 
+    def schema_errors(self) -> list[Exception]:
+        """Returns the reasons why parameters or the result have no schema."""
+        return [it.schema_error for it in (*self._decoders.values(), self.result) if it.schema_error]
+
     def _default_of(self, name: str) -> dict[str, Any]:
         """Only plain values are shown. A file's default would be a path on this machine."""
         default = self._signature.parameters[name].default
@@ -91,7 +102,9 @@ class Signature:
 
     def result_schema(self) -> dict[str, Any]:
         """Returns the JSON Schema of the result, which is empty without an annotation."""
-        return self.result.adapter.json_schema(mode="serialization") if self.result.schema else {}
+        if not self.result.schema:
+            return {}
+        return self.result.adapter.json_schema(mode="serialization", schema_generator=_ResultSchema)
 
     def payload(self, /, *args: Any, **kwargs: Any) -> Body:
         """Encodes a call. Defaults are left out, so that a worker which lacks a new parameter accepts it."""

@@ -117,6 +117,8 @@ class Slot:
 def describe(task: Task[..., Any, Any]) -> Description:
     summary = " ".join((inspect.getdoc(task.function) or "A Python task.").split("\n\n")[0].split())
     signature = task._signature()
+    for error in signature.schema_errors():
+        _report_no_schema(task, error)
     payload, result = _as_text(task, signature.schema), _as_text(task, signature.result_schema)
     options = {name: it for name, it in task._options.items() if it is not None}
     defaults = as_members(
@@ -133,8 +135,13 @@ def _as_text(task: Task[..., Any, Any], schema: Callable[[], object]) -> str:
         # JSON has no infinity and no NaN, so these become null.
         return json.dumps(json.loads(json.dumps(schema()), parse_constant=lambda _: None))
     except Exception as error:
-        print(f"The task {task.name} cannot be described by a schema: {error!r}", file=sys.stderr)
+        _report_no_schema(task, error)
         return "{}"
+
+
+def _report_no_schema(task: Task[..., Any, Any], error: Exception) -> None:
+    reason = str(error).partition("\n")[0]
+    print(f"The task {task.name} runs, but a type of it has no schema: {reason}", file=sys.stderr)
 
 
 def end_fork(error: BaseException | None) -> None:

@@ -1,6 +1,7 @@
 """The promises of docs/explanation/guarantees.md. Each invariant yields a sentence for each violation in a history."""
 
 import itertools
+import json
 import math
 import re
 
@@ -37,6 +38,11 @@ def result_of(payload):
     return files.answer_to(last["payload"] | {"results": results}) if last.get("last") else results
 
 
+def without_links(value, job_id):
+    """Returns the value with None in the place of each link to a file of this job."""
+    return json.loads(re.sub(f'"/api/v1/jobs/{job_id}/files/[^"]+"', "null", json.dumps(value)))
+
+
 @invariant
 def check_outcome(history):
     """No job is lost, all observers see the same outcome, and a result comes from a run of that job."""
@@ -53,7 +59,7 @@ def check_outcome(history):
                 yield f"{job_id} succeeded, but none of its runs did"
             elif not job["parent"] and payload.get("request") != job["labels"].get("request"):
                 yield f"{job_id} ran with the payload of another job"
-            elif job["result"]["json"] != result_of(payload):
+            elif without_links(job["result"]["json"], job_id) != result_of(payload):
                 yield f"{job_id} has the result of another job, or not those of its children in their order"
 
 

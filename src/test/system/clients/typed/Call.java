@@ -34,14 +34,14 @@ class Call {
     var files = new FilesApi(client);
     Resource text = new FileSystemResource(Files.writeString(Path.of("terms.txt"), "one\ntwo"));
 
-    LocalDate due = LocalDate.of(2030, 1, 2);
     InvoiceJob job =
-        work.submitInvoice(new WorkApi.SubmitInvoiceRequest().terms(text).quantity(3).due(due));
+        work.submitInvoice(
+            new WorkApi.SubmitInvoiceRequest().terms(text).quantity(3).due("2030-01-02"));
     while (jobs.getJob(job.getId(), "wait=25").getFinishedAt() == null) {}
     InvoiceResult invoice =
         jobs.getJobResultWithResponseSpec(job.getId(), null).body(InvoiceResult.class);
     expect(120L, invoice.getTotalCents());
-    expect(due, invoice.getDue());
+    expect(LocalDate.of(2030, 1, 2), invoice.getDue());
     expect("one\ntwo", download(files, job.getId(), invoice.getPdf()));
     System.out.println("SUCCEEDED " + invoice.getPdf());
 

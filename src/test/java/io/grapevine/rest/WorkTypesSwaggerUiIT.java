@@ -9,9 +9,11 @@ import io.grapevine.testing.Browser;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
+import jakarta.validation.constraints.Min;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.LocalDate;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -43,6 +45,10 @@ class WorkTypesSwaggerUiIT {
   record Order(
       Path text, @Nullable String title, @Nullable Integer copies, @Nullable List<String> tags) {}
 
+  record Printout(String summary, Path copy) {}
+
+  record Question(@Min(3) int copies, @Nullable LocalDate due) {}
+
   static class Printer {
     @Bean
     WorkHandler copy() {
@@ -60,9 +66,15 @@ class WorkTypesSwaggerUiIT {
     }
 
     @JobHandler("print")
-    String print(Order order) throws IOException {
-      return "%s %s %s %s"
-          .formatted(Files.readString(order.text()), order.title(), order.copies(), order.tags());
+    Printout print(Order order) throws IOException {
+      String text = Files.readString(order.text());
+      return new Printout(
+          "%s %s %s %s".formatted(text, order.title(), order.copies(), order.tags()), order.text());
+    }
+
+    @JobHandler("quote")
+    int quote(Question question) {
+      return question.copies();
     }
   }
 
@@ -90,7 +102,12 @@ class WorkTypesSwaggerUiIT {
       browser.clickOn(operation + " .execute");
 
       assertThat(browser.textOf(operation + " .live-responses-table .highlight-code code"))
-          .contains("hello null null null");
+          .contains("hello null null null")
+          .containsPattern("\"copy\": \"/api/v1/jobs/.+/files/.+note.txt\"");
+
+      String json = "#operations-work-submitQuote";
+      browser.clickOn(json + " .opblock-summary-control");
+      assertThat(browser.textOf(json + " .body-param__text")).contains("\"copies\": 3", "\"due\"");
 
       String untyped = "#operations-work-submitCopy";
       browser.clickOn(untyped + " .opblock-summary-control");

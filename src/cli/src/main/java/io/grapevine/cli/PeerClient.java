@@ -40,7 +40,7 @@ final class PeerClient {
   /** The size of the pieces in which files are read, sent and received. */
   static final int BUFFER_BYTES = 128 << 10;
 
-  /** With this header Accept, the files within a result are listed with their digests. */
+  /** With this {@code Accept} header, the files within a result are listed with their digests. */
   static final String LISTED_FILES = "application/vnd.grapevine.files+json, */*;q=0.1";
 
   static final String ANY_RESULT = "application/json, */*;q=0.1";
@@ -154,7 +154,7 @@ final class PeerClient {
     return open(path, ANY_RESULT, 0);
   }
 
-  /** Like {@link #open(String)}, but with this header Accept, and from this byte on. */
+  /** Like {@link #open(String)}, but with this {@code Accept} header, and from this byte on. */
   InputStream open(String path, String accept, long from) throws IOException {
     Target target = target();
     HttpRequest.Builder request = request(target, path).setHeader("Accept", accept);

@@ -76,18 +76,16 @@ public final class FilePlaces {
   }
 
   /**
-   * Writes the JSON of a value with a link in the place of each file. The target must not block,
-   * since memory is reserved meanwhile.
+   * Writes the JSON of a value with a link in the place of each file. All links are held in memory
+   * meanwhile.
    *
    * @throws IllegalArgumentException if a file has no place
    */
   public static void link(Content value, Function<FileEntry, String> linkTo, OutputStream json)
       throws IOException {
-    try (var _ = HeapBudget.PARSING.reserveAtMost(4 * value.files().text().size())) {
-      Map<String, String> links = new HashMap<>();
-      value.files().forEach(file -> put(links, file, linkTo.apply(file)));
-      fill(value, links, json);
-    }
+    Map<String, String> links = new HashMap<>();
+    value.files().forEach(file -> put(links, file, linkTo.apply(file)));
+    fill(value, links, json);
   }
 
   /** In the locale C, which containers often have, the text of a path can only be ASCII. */

@@ -105,7 +105,10 @@ final class OutcomeFactory {
     return exhausted("No worker can do the job. " + latestEnds());
   }
 
-  /** If the last attempt has rejected the input, the client needs to know that most. */
+  /**
+   * The code is INPUT_REJECTED if the last attempt rejected the input, since that tells the client
+   * what to fix.
+   */
   private Outcome exhausted(String detail) {
     FailureCode code =
         lastFailure()

@@ -84,8 +84,8 @@ final class SafeSchema {
   }
 
   /**
-   * The same for a result, in which a file is its link. A result that is only a file has no JSON,
-   * so its copy is empty.
+   * Returns the copy of a result's schema, in which each file is a link. A result that is only a
+   * file has no JSON, so its copy is empty.
    */
   static ObjectNode ofResult(String schema) {
     return isFile(of(schema)) ? NODES.objectNode() : of(schema, true);
@@ -162,6 +162,12 @@ final class SafeSchema {
     ObjectNode copy = NODES.objectNode().put("type", type);
     if (type.equals("object")) {
       copyMembers(source, copy);
+      boolean lacksMembers =
+          copy.path("properties").size() < source.path("properties").size()
+              || source.path("additionalProperties").booleanValue(false);
+      if (isResult && lacksMembers) {
+        return NODES.objectNode(); // A generated client would drop the other members.
+      }
     } else if (type.equals("array")) {
       copy.set("items", copy(source.path("items")));
     } else if (FORMATS.contains(text(source.path("format")))) {
@@ -201,6 +207,9 @@ final class SafeSchema {
             .map(this::copy)
             .distinct()
             .toList();
+    if (isResult && choices.size() > 1) {
+      return NODES.objectNode(); // A generated client would read it as only one of the choices.
+    }
     if (choices.stream().anyMatch(SafeSchema::isFile)) {
       return file();
     }
@@ -225,8 +234,7 @@ final class SafeSchema {
         .map(SafeSchema::text)
         .distinct()
         .filter(copy.path("properties")::has)
-        // The copy does not say that a value may be null, so a client must not rely on such a
-        // member.
+        // The copy cannot express null, so a nullable member is not listed as required.
         .filter(it -> !isResult || !mayBeNull(source.path("properties").path(it)))
         .forEach(it -> copy.withArrayProperty("required").add(it));
     if (!copy.has("properties") && source.path("additionalProperties").isObject()) {
@@ -255,10 +263,15 @@ final class SafeSchema {
         copy.putArray("enum").addAll(choices);
       }
     }
-    if (fits(source.path("default"), copy)) {
+    if (fits(source.path("default"), copy) && isPlain(source.path("default"))) {
       spend(source.path("default").toString().length());
       copy.set("default", source.get("default"));
     }
+  }
+
+  /** Generators copy a default into source code, where they garble or overflow any other. */
+  private static boolean isPlain(JsonNode value) {
+    return !value.isLong() && (!value.isString() || text(value).matches("[\\w ,.:/+-]*"));
   }
 
   private static boolean fits(JsonNode value, JsonNode schema) {

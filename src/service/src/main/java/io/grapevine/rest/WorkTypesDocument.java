@@ -29,7 +29,7 @@ final class WorkTypesDocument {
       List.of("/api/v1/jobs/{id}", "/api/v1/jobs/{id}/result", "/api/v1/jobs/{id}/files/{digest}");
   private static final Set<String> OPTIONS = Set.of("Prefer", "Idempotency-Key", "attemptTimeout");
 
-  /** The statuses that most callers meet. The contract has all. */
+  /** The statuses that most callers meet. The full contract lists all of them. */
   private static final Set<String> STATUSES =
       Set.of("200", "202", "400", "401", "404", "409", "410", "429");
 
@@ -57,8 +57,8 @@ final class WorkTypesDocument {
         .put(
             "description",
             "The work that the machines of this network offer, or have offered since this peer"
-                + " started. A job that is still running answers with 202, so fetch its result by"
-                + " its id.")
+                + " started. If a job has not finished, the response is 202. Fetch its result later"
+                + " by its id.")
         .set("version", contract.at("/info/version"));
     document.set("servers", contract.get("servers"));
     ObjectNode paths = document.putObject("paths");
@@ -119,7 +119,7 @@ final class WorkTypesDocument {
     ObjectNode responses = (ObjectNode) general.get("responses").deepCopy();
     responses.retain(STATUSES).remove("409");
     ObjectNode result = SafeSchema.ofResult(type.resultSchema());
-    if (result.has("type") || result.has("anyOf")) {
+    if (result.has("type")) {
       ObjectNode job = jobWith(result, name);
       responses.withObject("/200/content/application~1json").set("schema", job);
       responses.withObject("/202/content/application~1json").set("schema", job);
@@ -213,6 +213,7 @@ final class WorkTypesDocument {
     for (Map.Entry<String, JsonNode> field : schema.path("properties").properties()) {
       ObjectNode value = (ObjectNode) field.getValue();
       if (!hasFiles(value)) {
+        keepAsText(value.has("items") ? (ObjectNode) value.get("items") : value);
         if (value.has("items")) {
           // Swagger UI would otherwise join the elements with commas.
           form.withObjectProperty("encoding")
@@ -226,6 +227,17 @@ final class WorkTypesDocument {
             "This payload has files within nested values, which these fields cannot send. Use a"
                 + " client, or the flat form of submitRawJob.");
       }
+    }
+  }
+
+  /**
+   * With a format such as date, a generated client has a typed value, and sends it as JSON. A field
+   * must be plain text, so its format is only mentioned.
+   */
+  private static void keepAsText(ObjectNode field) {
+    if (field.path("type").asString("").equals("string") && field.has("format")) {
+      String note = "Format: %s.".formatted(field.remove("format").asString());
+      field.put("description", (note + " " + field.path("description").asString("")).strip());
     }
   }
 

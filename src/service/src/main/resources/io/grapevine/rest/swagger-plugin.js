@@ -42,15 +42,13 @@ window.workTypesPlugin = system => {
 
   /** Swagger UI would fill a form with samples such as "string" and 0, which would replace the handler's defaults. */
   const sparing = usual => (source, mediaType, options, example) => {
-    if (!source || !options?.includeWriteOnly || example !== undefined || !isWorkTypes(system.specSelectors.url())) {
+    const isForm = !mediaType || mediaType === 'multipart/form-data';
+    if (!source || !isForm || !options?.includeWriteOnly || example !== undefined || !isWorkTypes(system.specSelectors.url())) {
       return usual(source, mediaType, options, example);
     }
     const schema = source.toJS?.() ?? source;
     if (!mediaType) {
       return blank(schema);
-    }
-    if (mediaType !== 'multipart/form-data') {
-      return usual(source, mediaType, options);
     }
     const fields = Object.entries(schema.properties ?? {});
     return JSON.stringify(Object.fromEntries(fields.map(([name, field]) => [name, blank(field)])));

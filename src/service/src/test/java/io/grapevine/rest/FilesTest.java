@@ -207,6 +207,7 @@ class FilesTest {
     assertThat(result.body()).isEqualTo(quoted("{'n':1.50,'pages':['%s']}").formatted(link));
     assertThat(RestTest.header(result, TYPE)).startsWith(Content.JSON);
     assertThat(RestTest.header(result, "Vary")).contains("Accept");
+    assertThat(get(pathOf(job) + "/result", "Accept", "json").body()).isEqualTo(result.body());
     assertThat(job.at("/result/json")).isEqualTo(RestTest.JSON.readTree(result.body()));
     assertThat(RestTest.header(get(pathOf(job) + "/payload"), TYPE)).isEqualTo(WITH_FILES);
   }

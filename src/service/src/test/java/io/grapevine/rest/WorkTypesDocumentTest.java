@@ -26,13 +26,15 @@ class WorkTypesDocumentTest {
   void typeWithFilesTakesAFormWithItsFieldsAndFewOptions() {
     String schema =
         """
-        {"properties":{"video":{"format":"path"},"tags":{"type":"array"}}}\
+        {"properties":{"video":{"format":"path"},"tags":{"type":"array"},"due":{"type":"string","format":"date"}}}\
         """;
 
     JsonNode stamp = operation(document(type("stamp", schema, null)), "stamp");
 
     assertThat(stamp.at("/requestBody/content")).hasSize(1);
     assertThat(stamp.at(FORM + "/schema/properties/video")).isEqualTo(SafeSchema.file());
+    assertThat(stamp.at(FORM + "/schema/properties/due"))
+        .hasToString("{\"type\":\"string\",\"description\":\"Format: date.\"}");
     assertThat(stamp.at(FORM + "/encoding/tags/explode").asBoolean()).isTrue();
     assertThat(stamp.path("description").asString()).doesNotContain("<script>");
     assertThat(stamp.path("parameters"))
@@ -147,6 +149,28 @@ class WorkTypesDocumentTest {
     } finally {
       RequestContextHolder.resetRequestAttributes();
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "{'anyOf':[{'type':'array'},{'type':'string'}]}",
+        "{'type':'object','properties':{'id':{},'first name':{}}}",
+        "{'type':'object','properties':{'id':{}},'additionalProperties':true}"
+      })
+  void resultThatAGeneratedClientWouldMisreadIsLeftOpen(String schema) {
+    assertThat(SafeSchema.ofResult(schema.replace('\'', '"'))).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "{'type':'string','default':'**/*.txt'}",
+        "{'type':'string','default':'\\n'}",
+        "{'type':'integer','default':5368709120}"
+      })
+  void defaultThatAGeneratorWouldGarbleIsLeftOut(String schema) {
+    assertThat(SafeSchema.of(schema.replace('\'', '"')).propertyNames()).containsExactly("type");
   }
 
   private static WorkTypeDescription returning(String name, String resultSchema) {

@@ -31,8 +31,6 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.lang.annotation.Annotation;
-import java.lang.reflect.AnnotatedParameterizedType;
-import java.lang.reflect.AnnotatedType;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -56,11 +54,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
-import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.aop.support.AopUtils;
-import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.convert.DurationStyle;
 import org.springframework.core.GenericTypeResolver;
@@ -76,7 +73,6 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.function.SingletonSupplier;
-import org.springframework.validation.annotation.Validated;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JavaType;
 
@@ -94,7 +90,7 @@ final class MethodHandler implements WorkHandler {
   /** A chain of causes may have a cycle. */
   private static final int MAX_CAUSES = 100;
 
-  private final ListableBeanFactory beans;
+  private final BeanFactory beans;
   private final Payloads json;
   private final Supplier<List<JobInterceptor>> interceptors;
   private final JobOptions defaults;
@@ -106,7 +102,7 @@ final class MethodHandler implements WorkHandler {
   private final @Nullable JavaType payloadType;
   private final String payloadSchema;
   private final String resultSchema;
-  private final boolean isValidated;
+  private final @Nullable PayloadValidator validator;
 
   private MethodHandler(
       ConfigurableListableBeanFactory beans,
@@ -157,10 +153,17 @@ final class MethodHandler implements WorkHandler {
     Stream.of(method.getParameterTypes()).forEach(PathModule::requireNoStream);
     PathModule.requireNoStream(method.getReturnType());
     this.payloadType = payloads.isEmpty() ? null : json.json().constructType(payloads.getFirst());
-    this.payloadSchema = payloadType == null ? "{}" : schemaOf(payloadType, payloadAnnotations());
+    this.payloadSchema =
+        payloadType == null
+            ? "{}"
+            : json.schemas().of(payloadType, payloadAnnotations()).toString();
     this.resultSchema =
         resultSchemaOf(GenericTypeResolver.resolveType(method.getGenericReturnType(), beanType));
-    this.isValidated = hasConstraints() && hasValidator();
+    this.validator =
+        payloadType != null
+                && ClassUtils.isPresent("jakarta.validation.Validator", getClass().getClassLoader())
+            ? PayloadValidator.of(beans, beanType, method, payloadType, payloadAnnotations())
+            : null;
   }
 
   private Annotation[] payloadAnnotations() {
@@ -176,52 +179,7 @@ final class MethodHandler implements WorkHandler {
     boolean isValue =
         Stream.of(void.class, Void.class, FanOut.class, WorkResult.class)
             .noneMatch(result::hasRawClass);
-    return isValue ? schemaOf(result) : "{}";
-  }
-
-  /** A schema only describes the handler, so the handler also runs without one. */
-  private String schemaOf(JavaType described, Annotation... annotations) {
-    try {
-      return json.schemas().of(described, annotations).toString();
-    } catch (RuntimeException | LinkageError failed) {
-      LOG.warn("{} has no schema for {}: {}", this, described.toCanonical(), failed.toString());
-      return "{}";
-    }
-  }
-
-  /** Whether the payload, or an element of it, has a constraint or is marked for validation. */
-  private boolean hasConstraints() {
-    Stream<Annotation> ofElements =
-        Stream.of(method.getAnnotatedParameterTypes()).flatMap(MethodHandler::annotationsWithin);
-    var all =
-        MergedAnnotations.from(
-            Stream.concat(Stream.of(payloadAnnotations()), ofElements).toArray(Annotation[]::new));
-    return Stream.of(
-            "jakarta.validation.Valid", "jakarta.validation.Constraint", Validated.class.getName())
-        .anyMatch(all::isPresent);
-  }
-
-  private static Stream<Annotation> annotationsWithin(AnnotatedType type) {
-    AnnotatedType[] elements =
-        type instanceof AnnotatedParameterizedType generic
-            ? generic.getAnnotatedActualTypeArguments()
-            : new AnnotatedType[0];
-    return Stream.concat(
-        Stream.of(type.getAnnotations()),
-        Stream.of(elements).flatMap(MethodHandler::annotationsWithin));
-  }
-
-  private boolean hasValidator() {
-    boolean hasOne =
-        ClassUtils.isPresent("jakarta.validation.Validator", getClass().getClassLoader())
-            && PayloadValidator.isAvailable(beans);
-    if (!hasOne) {
-      LOG.warn(
-          "The payload of {} is not validated, because the application has no validator. Add the"
-              + " dependency org.springframework.boot:spring-boot-starter-validation.",
-          this);
-    }
-    return hasOne;
+    return isValue ? json.schemas().of(result).toString() : "{}";
   }
 
   /**
@@ -391,7 +349,7 @@ final class MethodHandler implements WorkHandler {
     return invocable.invoke(bean, argumentsFor(bean, context));
   }
 
-  /** A rejected payload is tried again, since another release of the application may accept it. */
+  /** The job is retried after a rejection, since another release may accept its payload. */
   private @Nullable Object[] argumentsFor(Object bean, ClientViews.Context context) {
     try {
       WorkContext job = context.job();
@@ -403,15 +361,8 @@ final class MethodHandler implements WorkHandler {
           Stream.of(method.getParameterTypes())
               .map(it -> it == JobContext.class ? context : payload)
               .toArray();
-      if (isValidated) {
-        // An interface proxy is no instance of the class that has the constraints.
-        PayloadValidator.check(
-            beans,
-            AopUtils.isJdkDynamicProxy(bean)
-                ? requireNonNullElse(AopProxyUtils.getSingletonTarget(bean), bean)
-                : bean,
-            method,
-            arguments);
+      if (validator != null) {
+        validator.check(payload, bean, arguments);
       }
       return arguments;
     } catch (IllegalArgumentException rejected) {

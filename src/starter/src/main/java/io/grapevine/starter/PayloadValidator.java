@@ -1,16 +1,27 @@
 package io.grapevine.starter;
 
+import jakarta.validation.Constraint;
 import jakarta.validation.ConstraintViolation;
+import jakarta.validation.Valid;
+import jakarta.validation.ValidationException;
 import jakarta.validation.Validator;
+import java.lang.annotation.Annotation;
+import java.lang.reflect.AnnotatedParameterizedType;
+import java.lang.reflect.AnnotatedType;
 import java.lang.reflect.Method;
-import java.lang.reflect.Parameter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.factory.ListableBeanFactory;
-import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.NoUniqueBeanDefinitionException;
+import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.validation.annotation.Validated;
+import tools.jackson.databind.JavaType;
 
 /**
  * Applies the application's Bean Validation to the payload of a handler, as Spring MVC does for the
@@ -18,39 +29,104 @@ import org.springframework.validation.annotation.Validated;
  * API.
  */
 final class PayloadValidator {
+  private static final Logger LOG = LoggerFactory.getLogger(PayloadValidator.class);
   private static final int MAX_SHOWN = 10;
 
-  private PayloadValidator() {}
+  private final Validator validator;
+  private final Method method;
 
-  static boolean isAvailable(ListableBeanFactory beans) {
-    return beans.getBeanNamesForType(Validator.class, true, false).length > 0;
+  /** The groups for the payload's own constraints; null without @Valid and @Validated. */
+  private final Class<?> @Nullable [] groups;
+
+  /**
+   * Method validation refuses some beans that implement interfaces, so it is used only if needed.
+   */
+  private final boolean validatesMethod;
+
+  private PayloadValidator(
+      Validator validator, Method method, Class<?> @Nullable [] groups, boolean validatesMethod) {
+    this.validator = validator;
+    this.method = method;
+    this.groups = groups;
+    this.validatesMethod = validatesMethod;
   }
 
   /**
-   * Checks the arguments of a call.
+   * Returns null if nothing marks the payload for validation, or the application has no validator.
+   *
+   * @param annotations those of the payload's parameter
+   * @throws IllegalArgumentException if validation would fail for every job
+   */
+  static @Nullable PayloadValidator of(
+      BeanFactory beans,
+      Class<?> beanType,
+      Method method,
+      JavaType payload,
+      Annotation[] annotations) {
+    MergedAnnotations own = MergedAnnotations.from(annotations);
+    MergedAnnotations ofElements =
+        MergedAnnotations.from(
+            Stream.of(method.getAnnotatedParameterTypes())
+                .flatMap(PayloadValidator::ofElements)
+                .toArray(Annotation[]::new));
+    Class<?>[] groups =
+        own.isPresent(Validated.class)
+            ? own.get(Validated.class).getClassArray("value")
+            : own.isPresent(Valid.class) ? new Class<?>[0] : null;
+    boolean validatesMethod =
+        own.isPresent(Constraint.class)
+            || ofElements.isPresent(Constraint.class)
+            || ofElements.isPresent(Valid.class)
+            || (own.isPresent(Valid.class) && payload.hasContentType());
+    if (groups == null && !validatesMethod) {
+      return null;
+    }
+    try {
+      Validator validator = beans.getBeanProvider(Validator.class).getIfAvailable();
+      if (validator == null) {
+        LOG.warn(
+            "The payload of {}.{} is not validated, because the application has no validator. Add"
+                + " the dependency org.springframework.boot:spring-boot-starter-validation.",
+            beanType.getName(),
+            method.getName());
+        return null;
+      }
+      var _ = validator.getConstraintsForClass(validatesMethod ? beanType : payload.getRawClass());
+      return new PayloadValidator(validator, method, groups, validatesMethod);
+    } catch (NoUniqueBeanDefinitionException unclear) {
+      throw new IllegalArgumentException(
+          "the application has several validators. Mark one as @Primary", unclear);
+    } catch (ValidationException wrong) {
+      throw new IllegalArgumentException("its constraints are wrong: " + wrong.getMessage(), wrong);
+    }
+  }
+
+  private static Stream<Annotation> ofElements(AnnotatedType type) {
+    return type instanceof AnnotatedParameterizedType generic
+        ? Stream.of(generic.getAnnotatedActualTypeArguments())
+            .flatMap(it -> Stream.concat(Stream.of(it.getAnnotations()), ofElements(it)))
+        : Stream.empty();
+  }
+
+  /**
+   * Checks a payload, which is one of these arguments.
    *
    * @throws IllegalArgumentException if a constraint is violated, with the names of the fields
    */
-  static void check(
-      ListableBeanFactory beans, Object bean, Method method, @Nullable Object[] arguments) {
-    Validator validator = beans.getBean(Validator.class);
+  void check(@Nullable Object payload, Object bean, @Nullable Object[] arguments) {
     List<String> errors = new ArrayList<>();
-    for (var violation : validator.forExecutables().validateParameters(bean, method, arguments)) {
-      // The path begins with the names of the method and its parameter, which no client knows.
-      errors.add(
-          describe(
-              violation,
-              violation.getPropertyPath().toString().replaceFirst("^[^.]+\\.[^.\\[]+\\.?", "")));
+    if (groups != null && payload == null) {
+      errors.add("it must not be null");
+    } else if (groups != null) {
+      validator.validate(payload, groups).forEach(it -> errors.add(describe(it, "")));
     }
-    Parameter[] parameters = method.getParameters();
-    for (int i = 0; i < parameters.length; i++) {
-      Validated validated =
-          AnnotatedElementUtils.findMergedAnnotation(parameters[i], Validated.class);
-      if (validated != null && arguments[i] != null) {
-        validator
-            .validate(arguments[i], validated.value())
-            .forEach(it -> errors.add(describe(it, it.getPropertyPath().toString())));
-      }
+    if (validatesMethod) {
+      Object target = AopProxyUtils.getSingletonTarget(bean);
+      validator
+          .forExecutables()
+          .validateParameters(target == null ? bean : target, method, arguments)
+          // This path begins with the names of the method and its parameter, which no client knows.
+          .forEach(it -> errors.add(describe(it, "^[^.]+\\.[^.\\[]+\\.?")));
     }
     if (!errors.isEmpty()) {
       throw new IllegalArgumentException(
@@ -62,8 +138,13 @@ final class PayloadValidator {
     }
   }
 
-  private static String describe(ConstraintViolation<?> violation, String path) {
-    String field = path.replaceAll("\\.?<[\\w ]+>", "");
+  private static String describe(ConstraintViolation<?> violation, String hiddenPrefix) {
+    String field =
+        violation
+            .getPropertyPath()
+            .toString()
+            .replaceFirst(hiddenPrefix, "")
+            .replaceAll("\\.?<[\\w ]+>", "");
     return (field.isEmpty() ? "it" : field) + " " + violation.getMessage();
   }
 }

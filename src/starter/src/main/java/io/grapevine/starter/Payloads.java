@@ -78,7 +78,7 @@ final class Payloads {
             // The items of a batch have one line each.
             .disable(SerializationFeature.INDENT_OUTPUT)
             .build();
-    schemas = new TypeSchemas(json);
+    schemas = new TypeSchemas(json, true);
   }
 
   TypeSchemas schemas() {
@@ -235,7 +235,9 @@ final class Payloads {
     }
   }
 
-  /** Such as " at lines[2].quantity", or nothing if the whole payload does not fit. */
+  /**
+   * Returns the path of the field, such as " at lines[2].quantity", or "" for the whole payload.
+   */
   private static String fieldOf(JacksonException unfit) {
     String field =
         unfit.getPath().stream()
@@ -285,7 +287,7 @@ final class Payloads {
    * payload is a text with JSON.
    */
   private JsonNode fitFields(JsonNode fields, JavaType type, Set<String> paths) {
-    JsonNode schema = schemas.of(type);
+    JsonNode schema = new TypeSchemas(json, false).of(type);
     if (schema.has("items") && fields.size() == 1) {
       return fitField(fields.iterator().next(), schema);
     }

@@ -44,8 +44,6 @@ final class SchemaAnnotations {
       case "array" -> addSizes(schema, "Items");
       case "string" -> {
         addSizes(schema, "Length");
-        constraints("Pattern")
-            .forEach(it -> schema.put("pattern", "^(?:" + it.getString("regexp") + ")$"));
         constraints("Email").forEach(_ -> schema.put("format", "email"));
       }
       default -> {}
@@ -84,7 +82,7 @@ final class SchemaAnnotations {
     }
   }
 
-  /** Those with a group are left out, since they do not always apply. */
+  /** Skips constraints that name a validation group, since they do not always apply. */
   private List<MergedAnnotation<Annotation>> constraints(String name) {
     return annotations.stream(CONSTRAINTS + name)
         .filter(it -> it.hasDefaultValue("groups"))

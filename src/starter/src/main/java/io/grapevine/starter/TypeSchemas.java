@@ -2,8 +2,10 @@ package io.grapevine.starter;
 
 import com.fasterxml.jackson.annotation.JsonClassDescription;
 import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonRawValue;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.lang.annotation.Annotation;
+import java.math.BigInteger;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -15,12 +17,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.util.ClassUtils;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.BeanProperty;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.SerializationContext;
-import tools.jackson.databind.introspect.AnnotatedClass;
+import tools.jackson.databind.annotation.JsonSerialize;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.jsonFormatVisitors.JsonBooleanFormatVisitor;
 import tools.jackson.databind.jsonFormatVisitors.JsonFormatVisitorWrapper;
@@ -28,8 +32,6 @@ import tools.jackson.databind.jsonFormatVisitors.JsonIntegerFormatVisitor;
 import tools.jackson.databind.jsonFormatVisitors.JsonNumberFormatVisitor;
 import tools.jackson.databind.jsonFormatVisitors.JsonObjectFormatVisitor;
 import tools.jackson.databind.jsonFormatVisitors.JsonStringFormatVisitor;
-import tools.jackson.databind.jsontype.NamedType;
-import tools.jackson.databind.jsontype.TypeSerializer;
 import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.databind.ser.BeanPropertyWriter;
 
@@ -39,6 +41,8 @@ import tools.jackson.databind.ser.BeanPropertyWriter;
  * schema follows the application's naming, modules and annotations.
  */
 final class TypeSchemas {
+  private static final Logger LOG = LoggerFactory.getLogger(TypeSchemas.class);
+
   /** The number of levels that a schema describes. Anything is allowed below them. */
   private static final int MAX_DEPTH = 5;
 
@@ -63,7 +67,11 @@ final class TypeSchemas {
           Double.class,
           "double");
 
+  private static final List<Class<? extends Annotation>> CUSTOM_FORMS =
+      List.of(JsonFormat.class, JsonRawValue.class, JsonSerialize.class, JsonTypeInfo.class);
+
   private final JsonMapper json;
+  private final boolean isExact;
 
   /** What a serializer reports about the JSON that it writes. */
   private static final class Shape extends JsonFormatVisitorWrapper.Base {
@@ -110,41 +118,46 @@ final class TypeSchemas {
     }
   }
 
-  TypeSchemas(JsonMapper json) {
+  /**
+   * @param isExact whether a value whose declared members are not all of its JSON is left open. A
+   *     generated client would drop the rest of it. A reader of forms only needs the members.
+   */
+  TypeSchemas(JsonMapper json, boolean isExact) {
     this.json = json;
+    this.isExact = isExact;
   }
 
-  /** Returns the schema of a type, with the constraints that these annotations put on its value. */
+  /**
+   * Returns the schema of a type, with the constraints that these annotations put on its value. It
+   * is empty if it cannot be made, since a handler also runs without one.
+   */
   ObjectNode of(JavaType type, Annotation... annotations) {
-    ObjectNode schema = describe(type, null, Set.of());
-    new SchemaAnnotations(annotations).addTo(schema);
-    return schema;
+    try {
+      ObjectNode schema = describe(type, Set.of());
+      new SchemaAnnotations(annotations).addTo(schema);
+      return schema;
+    } catch (RuntimeException | LinkageError failed) {
+      LOG.warn("The type {} has no schema: {}", type.toCanonical(), failed.toString());
+      return json.createObjectNode();
+    }
   }
 
   /** The members that are written for a type. */
   List<BeanProperty> members(JavaType type) {
-    return shapeOf(type, null).members;
+    return shapeOf(type).members;
   }
 
-  private Shape shapeOf(JavaType type, @Nullable BeanProperty member) {
+  private Shape shapeOf(JavaType type) {
     Shape shape = new Shape();
     try {
       json.acceptJsonFormatVisitor(type, shape);
-      if (member instanceof BeanPropertyWriter writer && writer.getSerializer() != null) {
-        // An annotation on the member may have it written as a scalar of another kind.
-        Shape own = new Shape();
-        own.setContext(shape.getContext());
-        writer.getSerializer().acceptJsonFormatVisitor(own, type);
-        shape.scalar = own.scalar;
-      }
     } catch (JacksonException _) {
       // A type that can only be read stays without a description.
     }
     return shape;
   }
 
-  private ObjectNode describe(
-      JavaType type, @Nullable BeanProperty member, Set<JavaType> enclosing) {
+  private ObjectNode describe(JavaType type, Set<JavaType> enclosing) {
     ObjectNode schema = json.createObjectNode();
     Class<?> raw = ClassUtils.resolvePrimitiveIfNecessary(type.getRawClass());
     Set<JavaType> path = new HashSet<>(enclosing);
@@ -158,94 +171,73 @@ final class TypeSchemas {
     } else if (type.isMapLikeType()) {
       schema
           .put("type", "object")
-          .set("additionalProperties", describe(type.getContentType(), null, path));
+          .set("additionalProperties", describe(type.getContentType(), path));
     } else if (type.isReferenceType()) {
-      return describe(type.getContentType(), null, enclosing);
+      return describe(type.getContentType(), enclosing);
     } else if (raw == byte[].class || raw == char[].class) {
       addScalar(schema, "string", raw);
     } else if (type.isCollectionLikeType() || type.isArrayType()) {
-      schema.put("type", "array").set("items", describe(type.getContentType(), null, path));
+      schema.put("type", "array").set("items", describe(type.getContentType(), path));
     } else {
-      Shape shape = shapeOf(type, member);
-      if (shape.scalar == null) {
+      Shape shape = shapeOf(type);
+      if (shape.scalar != null) {
+        addScalar(schema, shape.scalar, raw);
+      } else if (!isExact || hasFixedMembers(type, shape.getContext())) {
         addObject(schema, type, shape, path);
-      } else {
-        JsonFormat format = member == null ? null : member.getAnnotation(JsonFormat.class);
-        addScalar(
-            schema,
-            shape.scalar,
-            format != null && !format.pattern().isEmpty() ? String.class : raw);
       }
     }
     return schema;
   }
 
   private static void addScalar(ObjectNode schema, String kind, Class<?> type) {
-    schema.put("type", kind);
+    // A generated client reads an integer into 64 bits at most.
+    schema.put("type", type == BigInteger.class && kind.equals("integer") ? "number" : kind);
     String format = (kind.equals("string") ? STRING_FORMATS : NUMBER_FORMATS).get(type);
     if (format != null) {
       schema.put("format", format);
     }
   }
 
-  private void addObject(ObjectNode schema, JavaType type, Shape shape, Set<JavaType> path) {
+  private static boolean hasFixedMembers(JavaType type, SerializationContext context) {
+    return context.findTypeSerializer(type) == null
+        && context.introspectBeanDescription(type).findAnyGetter() == null;
+  }
+
+  private void addObject(ObjectNode object, JavaType type, Shape shape, Set<JavaType> path) {
     for (BeanProperty member : shape.members) {
-      if (addMember(schema, member, path)) {
-        schema.withArrayProperty("required").add(member.getName());
+      boolean isCustom =
+          isExact && CUSTOM_FORMS.stream().anyMatch(member.getMember()::hasAnnotation);
+      ObjectNode schema =
+          isCustom ? describeCustom(member, shape.getContext()) : describe(member.getType(), path);
+      object.put("type", "object").withObjectProperty("properties").set(member.getName(), schema);
+      if (member.getMetadata().getDescription() != null) {
+        schema.put("description", member.getMetadata().getDescription());
       }
-    }
-    if (shape.getContext() != null) {
-      addSubtypes(schema, type, shape.getContext(), path);
+      var annotations =
+          new SchemaAnnotations(member.getMember().annotations().toArray(Annotation[]::new));
+      annotations.addTo(schema);
+      if (member.isRequired() || annotations.requireValue()) {
+        object.withArrayProperty("required").add(member.getName());
+      }
     }
     JsonClassDescription described = type.getRawClass().getAnnotation(JsonClassDescription.class);
     if (described != null) {
-      schema.put("description", described.value());
+      object.put("description", described.value());
     }
-    new SchemaAnnotations(type.getRawClass().getAnnotations()).addTo(schema);
+    new SchemaAnnotations(type.getRawClass().getAnnotations()).addTo(object);
   }
 
-  /** Returns whether the member is required. */
-  private boolean addMember(ObjectNode object, BeanProperty member, Set<JavaType> path) {
-    ObjectNode schema = describe(member.getType(), member, path);
-    object.put("type", "object").withObjectProperty("properties").set(member.getName(), schema);
-    String description = member.getMetadata().getDescription();
-    if (description != null) {
-      schema.put("description", description);
+  /** A member with a form of its own is described only if its serializer reports a scalar. */
+  private ObjectNode describeCustom(BeanProperty member, SerializationContext context) {
+    Shape shape = new Shape();
+    shape.setContext(context);
+    if (member instanceof BeanPropertyWriter writer
+        && writer.getSerializer() != null
+        && member.getAnnotation(JsonRawValue.class) == null) {
+      writer.getSerializer().acceptJsonFormatVisitor(shape, member.getType());
     }
-    var annotations =
-        new SchemaAnnotations(member.getMember().annotations().toArray(Annotation[]::new));
-    annotations.addTo(schema);
-    return member.isRequired() || annotations.requireValue();
-  }
-
-  /** A type with a type id gets that member, and those of all its subtypes as optional ones. */
-  private void addSubtypes(
-      ObjectNode schema, JavaType type, SerializationContext context, Set<JavaType> path) {
-    TypeSerializer typed = context.findTypeSerializer(type);
-    if (typed == null || typed.getTypeInclusion() != JsonTypeInfo.As.PROPERTY) {
-      return;
-    }
-    ObjectNode id =
-        schema
-            .put("type", "object")
-            .withObjectProperty("properties")
-            .putObject(typed.getPropertyName())
-            .put("type", "string");
-    schema.withArrayProperty("required").add(typed.getPropertyName());
-    AnnotatedClass base = context.introspectClassAnnotations(type);
-    for (NamedType named :
-        context
-            .getConfig()
-            .getSubtypeResolver()
-            .collectAndResolveSubtypesByClass(context.getConfig(), base)) {
-      JavaType subtype = json.constructType(named.getType());
-      if (subtype.isConcrete() && subtype.isTypeOrSubTypeOf(type.getRawClass())) {
-        id.withArrayProperty("enum")
-            .add(typed.getTypeIdResolver().idFromValueAndType(context, null, named.getType()));
-        members(subtype).stream()
-            .filter(it -> !schema.path("properties").has(it.getName()))
-            .forEach(it -> addMember(schema, it, path));
-      }
-    }
+    return shape.scalar == null
+        ? json.createObjectNode()
+        : json.createObjectNode().put("type", shape.scalar);
   }
 }

@@ -44,6 +44,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -250,7 +251,11 @@ class JobHandlerTest {
             "database.url=" + TestApplications.freshH2Url());
     context =
         APPLICATIONS.start(
-            settings, WithDatabase.class, LocalValidatorFactoryBean.class, Handlers.class);
+            settings,
+            WithDatabase.class,
+            LocalValidatorFactoryBean.class,
+            Handlers.class,
+            UseCase.class);
     jobs = context.getBean(JobClient.class);
   }
 
@@ -400,6 +405,8 @@ class JobHandlerTest {
           """
           order   | {"quantity":-5}     | quantity must be greater than or equal to 1; scan must not be null
           order   | {"quantity":"many"} | cannot read the payload at quantity
+          use-case | {"quantity":1} | The payload is invalid: scan must not be null
+          use-case | null | The payload is invalid: it must not be null
           names   | ["a"," "]           | [1] must not be blank
           grouped | {"quantity":1}      | The payload is invalid: scan must not be null
           """)
@@ -427,6 +434,13 @@ class JobHandlerTest {
 
     assertThat(output)
         .contains("Unchecked.handle is not validated", "spring-boot-starter-validation");
+  }
+
+  /** Method validation would refuse this class, since its interface has no such annotation. */
+  static class UseCase implements Consumer<Order> {
+    @Override
+    @JobHandler(value = "use-case", maxAttempts = 1)
+    public void accept(@Valid Order order) {}
   }
 
   static class Unchecked {

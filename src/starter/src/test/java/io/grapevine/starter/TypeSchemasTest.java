@@ -2,9 +2,11 @@ package io.grapevine.starter;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.annotation.JsonAnyGetter;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import com.fasterxml.jackson.annotation.JsonRawValue;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import jakarta.validation.constraints.DecimalMin;
@@ -21,6 +23,7 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -63,6 +66,14 @@ class TypeSchemasTest {
 
   record Cash(int cents) implements Payment {}
 
+  record Extensible(int id, @JsonAnyGetter Map<String, Object> others) {}
+
+  record Open(
+      Card card,
+      Extensible extensible,
+      @JsonRawValue String raw,
+      @JsonFormat(pattern = "dd.MM.yyyy") List<LocalDate> days) {}
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -93,15 +104,8 @@ class TypeSchemasTest {
   }
 
   @Test
-  void typeWithSubtypesHasItsTypeIdAndTheirMembers() {
-    JsonNode schema = schemaOf(Payment.class);
-
-    assertThat(schema.path("properties").propertyNames())
-        .containsExactly("kind", "number", "cents");
-    assertThat(schema.at("/properties/kind/enum"))
-        .map(JsonNode::asString)
-        .containsExactly("card", "cash");
-    assertThat(schema.path("required")).map(JsonNode::asString).containsExactly("kind");
+  void valueThatItsDeclaredMembersDoNotDescribeIsLeftOpen() {
+    assertThat(schemaOf(Open.class).path("properties")).hasSize(4).allMatch(JsonNode::isEmpty);
   }
 
   private static JsonNode schemaOf(Class<?> type) {

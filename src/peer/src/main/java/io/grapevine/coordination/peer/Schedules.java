@@ -219,21 +219,15 @@ public final class Schedules implements ScheduleService, AutoCloseable {
   /** Creates the jobs that are due, and returns how long to sleep. */
   Duration tick() {
     Instant now = wallClock.instant();
-    boolean hasLeftAny = false;
-    boolean mayFireAnnotated = firesAnnotated; // A later read could fire one that was just deleted.
-    for (Schedule schedule : store.due(now, now.plus(CORRECTION))) {
-      if (mayFireAnnotated || schedule.origin() != Schedule.Origin.ANNOTATION) {
-        advance(schedule, now);
-      } else {
-        hasLeftAny = true;
-      }
-    }
+    // Read the flag before the query, or a schedule that is deleted in between could fire.
+    boolean firesAll = firesAnnotated;
+    store.due(now, now.plus(CORRECTION)).stream()
+        .filter(it -> firesAll || it.origin() != Schedule.Origin.ANNOTATION)
+        .forEach(schedule -> advance(schedule, now));
     ScheduleStore.Outlook outlook = store.outlook();
     peer.listeners().notifyEach(each -> each.stuckSchedulesCounted(outlook.stuck()));
     Duration untilNext = Duration.between(wallClock.instant(), outlook.nextRunAt());
-    return hasLeftAny
-        ? MAX_SLEEP
-        : Comparables.max(MIN_SLEEP, Comparables.min(untilNext, MAX_SLEEP));
+    return firesAll ? Comparables.max(MIN_SLEEP, Comparables.min(untilNext, MAX_SLEEP)) : MAX_SLEEP;
   }
 
   private void advance(Schedule schedule, Instant now) {

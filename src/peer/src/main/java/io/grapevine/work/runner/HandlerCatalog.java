@@ -8,7 +8,6 @@ import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.data.JsonText;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.work.DeclaredOptions;
 import io.grapevine.work.PayloadInspector;
@@ -169,10 +168,7 @@ public final class HandlerCatalog implements WorkCatalog {
       if (handler.concurrency() < 0) {
         throw new IllegalArgumentException("the work type " + type + " has a negative concurrency");
       }
-      // A schema that only describes may have what the validator refuses, such as a Python regex.
-      boolean onlyDescribes =
-          !handler.enforcesSchema() && JsonText.isValue(handler.payloadSchema().getBytes(UTF_8));
-      JsonSchema schema = compile(type, onlyDescribes ? "true" : handler.payloadSchema());
+      JsonSchema schema = compile(handler);
       String example = handler.example();
       List<PayloadError> errors =
           example == null
@@ -194,10 +190,17 @@ public final class HandlerCatalog implements WorkCatalog {
           schema);
     }
 
-    private static JsonSchema compile(WorkType type, String schema) {
+    private static JsonSchema compile(WorkHandler handler) {
+      WorkType type = handler.type();
       try {
-        return JsonSchema.compile(schema);
+        return JsonSchema.compile(handler.payloadSchema());
       } catch (IllegalArgumentException broken) {
+        if (!handler.enforcesSchema()) {
+          // It only describes, and may have what the validator refuses, such as a Python regex.
+          LOG.warn(
+              "The payload schema of {} may not be shown correctly: {}", type, broken.getMessage());
+          return JsonSchema.compile("true");
+        }
         throw new IllegalArgumentException(
             "the payload schema of the work type " + type + " is unusable: " + broken.getMessage(),
             broken);

@@ -15,6 +15,7 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.data.JsonText;
+import io.grapevine.limits.HeapBudget;
 import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.AccessLevel;
@@ -50,8 +51,7 @@ import tools.jackson.databind.json.JsonMapper;
 final class JobResultController {
 
   /** The media type of a value whose files are listed beside its JSON, with their digests. */
-  private static final MediaType WITH_FILES =
-      MediaType.valueOf("application/vnd.grapevine.files+json");
+  private static final String WITH_FILES = "application/vnd.grapevine.files+json";
 
   private static final Set<String> SHOWN_INLINE =
       Set.of(
@@ -76,7 +76,7 @@ final class JobResultController {
   @Nullable ResponseEntity<Resource> result(
       @PathVariable JobId id,
       @RequestHeader(HttpHeaders.RANGE) @Nullable String range,
-      @RequestHeader HttpHeaders headers,
+      @RequestHeader(HttpHeaders.ACCEPT) @Nullable String accept,
       ApiClient client,
       HttpServletResponse response)
       throws IOException {
@@ -84,16 +84,31 @@ final class JobResultController {
     Content content = store.result(id).orElseThrow(() -> noResult(job));
     requireKept(id, content);
     response.addHeader(HttpHeaders.VARY, HttpHeaders.ACCEPT);
-    boolean wantsList =
-        headers.getAccept().stream()
-            .anyMatch(it -> WITH_FILES.equalsTypeAndSubtype(it) && it.getQualityValue() > 0);
-    if (wantsList || !content.isComposite() || !JoinedResults.isValue(content)) {
-      return sendValue(id, content, range, client, response);
+    boolean wantsList = accept != null && accept.contains(WITH_FILES);
+    if (!wantsList
+        && content.isComposite()
+        && JoinedResults.isValue(content)
+        && sendWithLinks(id, content, response)) {
+      return null;
     }
+    return sendValue(id, content, range, client, response);
+  }
+
+  /**
+   * Returns false if a hostile worker has sent a file that has no place in the JSON. The response
+   * is buffered by {@code ResponseLimitFilter}, so a slow client cannot hold the reservation.
+   */
+  private static boolean sendWithLinks(JobId id, Content content, HttpServletResponse response)
+      throws IOException {
     ResponseHeaders.sandbox(response);
     response.setContentType(MediaType.APPLICATION_JSON_VALUE);
-    FilePlaces.link(content, FileView.linksOf(id), response.getOutputStream());
-    return null;
+    try (var _ = HeapBudget.PARSING.reserveAtMost(4 * content.files().text().size())) {
+      FilePlaces.link(content, FileView.linksOf(id), response.getOutputStream());
+      return true;
+    } catch (IllegalArgumentException _) {
+      response.resetBuffer();
+      return false;
+    }
   }
 
   @GetMapping(JobController.PATH + "/{id}/payload")
@@ -147,7 +162,6 @@ final class JobResultController {
       ApiClient client,
       HttpServletResponse response)
       throws IOException {
-
     if (!content.isComposite()) {
       return send(content, content.fileName().orElse(null), range, client, response);
     }
@@ -155,7 +169,7 @@ final class JobResultController {
     Bytes json =
         JoinedResults.isValue(content) ? content.bytes() : Bytes.wrap("null".getBytes(UTF_8));
     ResponseHeaders.sandbox(response);
-    response.setContentType(WITH_FILES.toString());
+    response.setContentType(WITH_FILES);
     OutputStream out = response.getOutputStream();
     out.write(
         "{\"mediaType\":%s,\"json\":"

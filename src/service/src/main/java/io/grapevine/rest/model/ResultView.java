@@ -74,7 +74,7 @@ public record ResultView(
     try {
       FilePlaces.link(content, FileView.linksOf(job), json);
     } catch (IOException | IllegalArgumentException _) {
-      return null; // The job must still be shown. A request for its result reports the cause.
+      return null; // The result is damaged or malformed, but its job must still be shown.
     }
     return json.size() <= MAX_JSON_SIZE ? RawJson.of(json.toByteArray()) : null;
   }
