@@ -107,12 +107,20 @@ prepare_wheels() {
   needs_pip && prepare jar && GRAPEVINE_JAR=from-target python3 -m pip wheel -q --no-deps --wheel-dir target src/python src/python/launcher
 }
 
+# The Dockerfile needs BuildKit. If the plugin buildx is missing, this takes Debian's docker, which has it built in.
+with_buildkit() {
+  local -x DOCKER_BUILDKIT=1 PATH=$PATH
+  if ! docker buildx version >/dev/null 2>&1; then
+    mkdir -p target/buildkit && ln -sf /usr/bin/docker target/buildkit/docker && PATH=$PWD/target/buildkit:$PATH
+  fi
+  "$@"
+}
+
 build_image() {
-  local docker=docker base=() java
+  local base=() java
   touch target/grapevine.jar # A reproducible build dates every jar alike, and Docker would take a new one of the same size for the old one.
-  docker buildx version >/dev/null 2>&1 || docker=/usr/bin/docker # Debian's has BuildKit built in.
   if java=$(local_java_image); then base=(--build-arg "JDK_IMAGE=$java" --build-arg "JRE_IMAGE=$java"); fi
-  DOCKER_BUILDKIT=1 "$docker" build --build-arg JAR=from-target --tag "$image" "${base[@]}" \
+  with_buildkit docker build --build-arg JAR=from-target --tag "$image" "${base[@]}" \
     --build-arg "VERSION=$(sed -n 's/^build.version=//p' src/app/target/classes/META-INF/build-info.properties)" \
     --build-arg "REVISION=$(git rev-parse HEAD 2>/dev/null || echo unknown)" .
 }

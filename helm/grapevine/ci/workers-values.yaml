@@ -3,7 +3,7 @@ requester:
   replicas: 0
 bootstrap: [/dns/api-grapevine-peers.default.svc/tcp/4001]
 image:
-  tag: 20260101
+  tag: "20260101"
 commonLabels:
   release: jobs
 imagePullSecrets:

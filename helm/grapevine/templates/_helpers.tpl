@@ -28,8 +28,8 @@
 {{- end }}
 
 {{- define "grapevine.selectorLabels" -}}
-app.kubernetes.io/name: {{ include "grapevine.name" . }}
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/name: {{ include "grapevine.name" . | quote }}
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/component: peer
 {{- end }}
 
@@ -56,10 +56,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 
 {{- define "grapevine.image" -}}
-{{- $tag := .Values.image.tag -}}
-{{- /* A number in a values file is a float, which prints as 2.0260101e+07. */ -}}
-{{- if kindIs "float64" $tag }}{{ $tag = int64 $tag }}{{ end -}}
-{{ required "Set image.repository in your values file. No image is published, and docs/guides/kubernetes.md says how to build one." .Values.image.repository }}:{{ if kindIs "int64" $tag }}{{ $tag }}{{ else }}{{ default .Chart.AppVersion $tag }}{{ end }}
+{{ required "Set image.repository in your values file. No image is published, and docs/guides/kubernetes.md says how to build one." .Values.image.repository }}:{{ default .Chart.AppVersion .Values.image.tag }}
 {{- with .Values.image.digest }}@{{ . }}{{ end }}
 {{- end }}
 

@@ -75,7 +75,7 @@ spec:
         - name: GRAPEVINE_ACCESS_KEYS_METRICS_KEY
           valueFrom:
             secretKeyRef:
-              name: {{ include "grapevine.secret" . }}
+              name: {{ include "grapevine.secret" . | quote }}
               key: metrics-key
         {{- end }}
         {{- if $group.configuration }}
@@ -131,7 +131,7 @@ spec:
         - name: GRAPEVINE_ACCESS_KEYS_ADMIN_KEY
           valueFrom:
             secretKeyRef:
-              name: {{ include "grapevine.secret" . }}
+              name: {{ include "grapevine.secret" . | quote }}
               key: access-key
         {{- end }}
         {{- with include "grapevine.contextPath" . }}
@@ -161,13 +161,13 @@ spec:
         - name: GRAPEVINE_STORAGE_USER
           valueFrom:
             secretKeyRef:
-              name: {{ .Values.storage.existingSecret }}
-              key: {{ .Values.storage.userKey }}
+              name: {{ .Values.storage.existingSecret | quote }}
+              key: {{ .Values.storage.userKey | quote }}
         - name: GRAPEVINE_STORAGE_PASSWORD
           valueFrom:
             secretKeyRef:
-              name: {{ .Values.storage.existingSecret }}
-              key: {{ .Values.storage.passwordKey }}
+              name: {{ .Values.storage.existingSecret | quote }}
+              key: {{ .Values.storage.passwordKey | quote }}
         {{- end }}
         {{- end }}
         {{- with $group.extraEnv }}
@@ -205,7 +205,7 @@ spec:
       emptyDir: {}
     - name: network
       secret:
-        secretName: {{ include "grapevine.secret" . }}
+        secretName: {{ include "grapevine.secret" . | quote }}
         defaultMode: 0440
         items:
           - key: network-secret

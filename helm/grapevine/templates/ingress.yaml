@@ -2,7 +2,7 @@
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
-  name: {{ include "grapevine.fullname" . }}
+  name: {{ include "grapevine.fullname" . | quote }}
   namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "grapevine.labels" . | nindent 4 }}
@@ -28,7 +28,7 @@ spec:
             pathType: Prefix
             backend:
               service:
-                name: {{ include "grapevine.fullname" $ }}
+                name: {{ include "grapevine.fullname" $ | quote }}
                 port:
                   name: http
     {{- end }}

@@ -3,7 +3,7 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "grapevine.fullname" . }}
+  name: {{ include "grapevine.fullname" . | quote }}
   namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "grapevine.labels" . | nindent 4 }}
@@ -29,7 +29,7 @@ spec:
       from:
         - podSelector:
             matchLabels:
-              app.kubernetes.io/instance: {{ $.Release.Name }}
+              app.kubernetes.io/instance: {{ $.Release.Name | quote }}
         {{- toYaml . | nindent 8 }}
       {{- end }}
 {{- if .Values.joinService.enabled }}

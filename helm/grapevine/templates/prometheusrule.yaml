@@ -2,7 +2,7 @@
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ include "grapevine.fullname" . }}
+  name: {{ include "grapevine.fullname" . | quote }}
   namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "grapevine.labelsWith" (list . .Values.prometheusRule.labels) | nindent 4 }}

@@ -14,7 +14,7 @@ up, and need existingSecret instead.
 apiVersion: v1
 kind: Secret
 metadata:
-  name: {{ $name }}
+  name: {{ $name | quote }}
   namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "grapevine.labels" . | nindent 4 }}

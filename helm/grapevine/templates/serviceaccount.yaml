@@ -2,7 +2,7 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ include "grapevine.serviceAccountName" . }}
+  name: {{ include "grapevine.serviceAccountName" . | quote }}
   namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "grapevine.labels" . | nindent 4 }}

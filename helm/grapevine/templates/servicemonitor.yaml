@@ -2,7 +2,7 @@
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ include "grapevine.fullname" . }}
+  name: {{ include "grapevine.fullname" . | quote }}
   namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "grapevine.labelsWith" (list . .Values.serviceMonitor.labels) | nindent 4 }}
@@ -19,7 +19,7 @@ spec:
       {{- if not (include "grapevine.open" .Values.configuration) }}
       authorization:
         credentials:
-          name: {{ include "grapevine.secret" . }}
+          name: {{ include "grapevine.secret" . | quote }}
           key: metrics-key
       {{- end }}
       interval: {{ .Values.serviceMonitor.interval }}

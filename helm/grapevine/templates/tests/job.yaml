@@ -39,14 +39,14 @@ spec:
         {{- end }}
       env:
         - name: HOST
-          value: {{ include "grapevine.fullname" . }}
+          value: {{ include "grapevine.fullname" . | quote }}
         - name: PORT
           value: {{ .Values.service.port | quote }}
         {{- if not (include "grapevine.open" $requester.configuration) }}
         - name: KEY
           valueFrom:
             secretKeyRef:
-              name: {{ include "grapevine.secret" . }}
+              name: {{ include "grapevine.secret" . | quote }}
               key: access-key
         {{- end }}
       securityContext:

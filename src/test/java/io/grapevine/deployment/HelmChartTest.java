@@ -2,6 +2,7 @@ package io.grapevine.deployment;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grapevine.network.membership.ClusterSecret;
@@ -229,7 +230,7 @@ class HelmChartTest {
   @Test
   void digestPinsTheImageOfAllPods() {
     String digest = "sha256:" + "a".repeat(64);
-    assertThat(helm.render("--set", "image.tag=1,image.digest=" + digest))
+    assertThat(helm.render("--set-string", "image.tag=1,image.digest=" + digest))
         .flatMap(object -> object.findValuesAsString("image"))
         .containsOnly("grapevine:1@" + digest);
   }
@@ -479,12 +480,12 @@ class HelmChartTest {
   }
 
   @Test
-  void imageTagMayBeANumber() {
-    JsonNode peers = one(render("workers"), "Deployment");
-
-    assertThat(peers.at(CONTAINER + "/image").asString()).isEqualTo("grapevine:20260101");
-    assertThat(requester("image.tag=1").at(CONTAINER + "/image").asString())
-        .isEqualTo("grapevine:1");
+  void imageTagMustBeAStringAndOtherNamesStayStrings() {
+    assertThat(one(render("workers"), "Deployment").at(CONTAINER + "/image").asString())
+        .isEqualTo("grapevine:20260101");
+    assertThatThrownBy(() -> helm.render("--set", "image.tag=2")).hasMessageContaining("tag");
+    assertThat(helm.render("--set-string", "existingSecret=2.0").toString())
+        .contains("\"secretName\":\"2.0\"");
   }
 
   @Test

@@ -54,9 +54,18 @@ public final class SettingsCheck implements BindHandler {
   private static final Set<String> OF_SPRING =
       Set.of("debug", "info", "logging", "management", "server", "spring", "springdoc", "trace");
 
-  /** The environment variables that the command line reads. */
-  private static final Set<String> OF_COMMANDS =
-      Set.of("grapevine.invitation", "grapevine.url", "grapevine.python", "grapevine.key");
+  /**
+   * The environment variables that the command line reads, and those that the Helm chart gives each
+   * pool although only the service has these settings.
+   */
+  private static final Set<String> OF_OTHER_PROGRAMS =
+      Set.of(
+          "grapevine.invitation",
+          "grapevine.url",
+          "grapevine.python",
+          "grapevine.key",
+          "grapevine.access.keys.metrics.key",
+          "grapevine.access.keys.metrics.right");
 
   private static final List<Removed> REMOVED =
       List.of(
@@ -255,7 +264,7 @@ public final class SettingsCheck implements BindHandler {
         }
       } else if (new UnboundElementsSourceFilter().apply(source)) {
         mistakes.add("There is no setting %s. %s".formatted(name, advice(name)));
-      } else if (!OF_COMMANDS.contains(name.toString())
+      } else if (!OF_OTHER_PROGRAMS.contains(name.toString())
           && known.stream().noneMatch(one -> letters(one).equals(letters(name)))) {
         // Only a warning, because clients and Kubernetes also set variables named GRAPEVINE_*.
         LOG.warn("{} in the environment is not a setting and is ignored", name);
