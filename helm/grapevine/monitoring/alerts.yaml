@@ -97,7 +97,11 @@ groups:
           summary: "{{ $labels.machine }} cannot do some of its work"
           description: It reports a fault, or keeps failing jobs that others do well. /api/v1/workers has the reason.
       - alert: GrapevineDeadJobs
-        expr: sum by (instance, type) (increase(grapevine_jobs_finished_total{kind!="child",outcome=~"failed|expired|refused"}[15m])) > 0
+        # A new type's first job can fail before its counter is first scraped, which increase() does not see.
+        expr: >-
+          sum by (instance, type) (increase(grapevine_jobs_finished_total{kind!="child",outcome=~"failed|expired|refused"}[15m])) > 0
+          or sum by (instance, type) (grapevine_jobs_finished_total{kind!="child",outcome=~"failed|expired|refused"}
+          unless last_over_time(grapevine_jobs_finished_total[1h] offset 15m)) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.type }} jobs of {{ $labels.instance }} have failed, expired or were refused"

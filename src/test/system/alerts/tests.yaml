@@ -137,6 +137,13 @@ tests:
       - {series: 'grapevine_jobs_finished_total{kind="single",outcome="failed"}', values: '0 1x20'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="GrapevineDeadJobs",alertstate="firing"})', eval_time: 2m, exp_samples: [{value: 1}]}
+  - name: GrapevineDeadJobs fires for a while when the first job of a type has failed before the first scrape
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_jobs_finished_total{kind="single",outcome="failed"}', values: '_x5 1x30'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineDeadJobs",alertstate="firing"})', eval_time: 7m, exp_samples: [{value: 1}]}
+      - {expr: 'count(ALERTS{alertname="GrapevineDeadJobs",alertstate="firing"})', eval_time: 25m, exp_samples: []}
   - name: GrapevineDeadJobs is silent when a job is cancelled
     interval: 1m
     input_series:

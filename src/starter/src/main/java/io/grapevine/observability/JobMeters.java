@@ -80,27 +80,29 @@ public final class JobMeters implements CoordinationListener {
   final MeterRegistry registry;
   final String store;
   private final PeerId self;
-  private final int configuredTypes;
+
   private final Map<JobId, MeteredJob> jobs = new BoundedMap<>(MAX_JOBS);
   private volatile int stuckSchedules;
 
   // Guarded by this.
   private final Set<String> types = new HashSet<>(Set.of(OTHER));
+  private final Set<String> reserved = new HashSet<>();
   private final Set<String> machines = new HashSet<>();
   private final Map<PeerId, String> machineOfPeer = new BoundedMap<>(PeerNames.MAX_SIZE);
+  private int unreservedTypes;
 
   /**
    * @param store the id of the store, which is the same at all its requesters
-   * @param known work types that always have a tag value of their own; of all others the first
-   *     {@value #MAX_OTHER_TYPES} have one, and the rest is counted as {@code other}
+   * @param known work types that get a tag value of their own once they have a worker or a job; of
+   *     all others the first {@value #MAX_OTHER_TYPES} have one, and the rest is counted as {@code
+   *     other}
    */
   public JobMeters(MeterRegistry registry, PeerId self, String store, Set<WorkType> known) {
     this.registry = registry;
     this.self = self;
     this.store = store;
-    known.forEach(type -> types.add(type.name()));
-    this.configuredTypes = types.size();
-    types.forEach(this::declareJobs);
+    known.forEach(type -> reserved.add(type.name()));
+    declareJobs(OTHER);
     declareCounters();
   }
 
@@ -234,10 +236,19 @@ public final class JobMeters implements CoordinationListener {
 
   /** The tag of a work type. The counters of a type that is new here begin at 0. */
   private synchronized String typeTag(WorkType type, int limit) {
-    if (types.size() < configuredTypes + limit && types.add(type.name())) {
+    boolean isReserved = reserved.contains(type.name());
+    if ((isReserved || unreservedTypes < limit) && types.add(type.name())) {
+      unreservedTypes += isReserved ? 0 : 1;
       declareJobs(type.name());
     }
     return types.contains(type.name()) ? type.name() : OTHER;
+  }
+
+  /** Keeps a tag value free for a type, which has no series until it has a worker or a job. */
+  synchronized void reserve(WorkType type) {
+    if (reserved.size() < MAX_KNOWN_TYPES) {
+      reserved.add(type.name());
+    }
   }
 
   String knownTypeTag(WorkType type) {

@@ -75,7 +75,7 @@ public final class RequesterGauges implements PeriodicTask.Pass {
   public Duration run() {
     members.pools().stream()
         .flatMap(pool -> members.rightsOf(pool).stream())
-        .forEach(rights -> rights.types().forEach(meters::knownTypeTag));
+        .forEach(rights -> rights.types().forEach(meters::reserve));
     readMachines();
 
     long begin = System.nanoTime();

@@ -56,7 +56,8 @@ class GrapevineMeterTest {
   @Test
   void everyCounterIsAtZeroBeforeItsFirstEvent() {
     MeterRegistry registry = new SimpleMeterRegistry();
-    var _ = new JobMeters(registry, Peers.SELF, "store", Set.of(new WorkType("echo")));
+    var _ =
+        new JobMeters(registry, Peers.SELF, "store", Set.of()).knownTypeTag(new WorkType("echo"));
     var _ = new NetworkMeters(registry);
     // The tags of one are the names of machines. The others read a running total, and
     // exist as soon as they are bound to it.

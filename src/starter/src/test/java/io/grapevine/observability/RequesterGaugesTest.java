@@ -63,10 +63,20 @@ class RequesterGaugesTest {
     refresh();
 
     assertThat(ofQueue("other")).containsExactly(2, 60, 6, 8, 0);
-    assertThat(ofQueue("late")).containsOnly(0);
+    assertThat(registry.getMeters()).noneMatch(it -> "late".equals(it.getId().getTag("type")));
     assertThat(value("queue.paused", "type", "held")).isOne();
     assertThat(value("workers", "type", "mail")).isOne();
+    queues.put(new WorkType("late"), queue(false));
+    refresh();
+    refresh(); // Workers are counted before the queues are read.
+    assertThat(ofQueue("late")).containsExactly(1, 60, 3, 4, 0);
     assertThat(value("workers", "type", "late")).isZero();
+    assertThat(
+            registry
+                .find("grapevine.jobs.finished")
+                .tags("type", "late", "outcome", "failed")
+                .counters())
+        .isNotEmpty();
   }
 
   @Test

@@ -13,7 +13,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     characters; by default the host name
  * @param roles what this peer does: requester (accepts jobs over HTTP), worker, or both. Each
  *     instance of an application is a requester, and requester alone switches its handlers off
- * @param meteredTypes work types that always have their own series in the meters, even while no
+ * @param meteredTypes work types that always get their own label in the meters, even while no
  *     worker offers them
  * @param enabled false switches the starter off, so that an application has none of its beans
  * @param test whether an application that embeds the peer gets a private, temporary one, whatever
