@@ -70,7 +70,7 @@ export async function changeAll(verb, filter) {
     cursor = page.nextCursor;
   } while (cursor);
   return (
-    `${verb === 'retry' ? 'Retried' : 'Deleted'} ${plural(changed, 'job')}.` +
+    `${{ retry: 'Retried', cancel: 'Cancelled', delete: 'Deleted' }[verb]} ${plural(changed, 'job')}.` +
     (skipped.length ? ` Skipped ${count(skipped.length)}: ${skipped[0].detail}` : '')
   );
 }

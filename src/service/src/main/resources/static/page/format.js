@@ -86,8 +86,14 @@ export const words = constant => constant.toLowerCase().replaceAll('_', ' ');
 /** The names of all machines by their peer ids, for answers that have only the id. network.js fills it. */
 export const knownNames = new Map();
 
-/** The name of a peer for people. A machine that is still joining has none yet. */
-export const peerName = (name, id) => name || knownNames.get(id) || (id ? 'unnamed machine' : '');
+/** The names that several machines have, as peers on one host do by default. network.js fills it. */
+export const sharedNames = new Set();
+
+/** The name of a peer for people, with the end of its id if another has that name. A machine that is still joining has none yet. */
+export function peerName(name, id) {
+  const shown = name || knownNames.get(id) || (id ? 'unnamed machine' : '');
+  return id && sharedNames.has(shown) ? `${shown} (${id.slice(-4)})` : shown;
+}
 
 /** Makes JSON.parse keep the digits of long numbers, in browsers that tell them. */
 export const exactly = (_, value, context) =>

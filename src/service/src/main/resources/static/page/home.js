@@ -2,6 +2,7 @@
 
 import { showActivity } from './activity.js';
 import { call, get, now } from './api.js';
+import { changeAll } from './dead-jobs.js';
 import { h, render } from './dom.js';
 import { clock, count, elapsed, milliseconds, peerName, plural, span } from './format.js';
 import { jobName } from './job-name.js';
@@ -93,7 +94,14 @@ export async function show({ element, parameters, signal, may }) {
         () => [],
       );
     }
-    render(parts.findings, findings(examined.findings));
+    render(parts.findings, findings(examined.findings, may('submit') && cancelWaiting));
+  };
+  const cancelWaiting = async type => {
+    if (confirm(`Cancel all waiting ${type} jobs?`)) {
+      await changeAll('cancel', { type, status: WAITING });
+      examined.at = 0;
+      await examine();
+    }
   };
   updates.addEventListener('reload', readJobs, { signal });
   updates.addEventListener('job', readJobs, { signal });
@@ -114,7 +122,7 @@ export async function show({ element, parameters, signal, may }) {
 const TONES = { ERROR: 'bad', WARNING: 'warn' };
 
 /** Only what needs attention. grapevine doctor also has hints about what is in order. */
-function findings(all) {
+function findings(all, cancelWaiting) {
   const shown = all.filter(one => one.advice && TONES[one.severity]);
   return (
     shown.length > 0 &&
@@ -125,10 +133,17 @@ function findings(all) {
         h(
           'li',
           { class: `note ${TONES[one.severity]}` },
-          h('strong', null, one.subject),
+          h('strong', { class: 'subject' }, one.subject),
           ' ',
           one.message,
           h('span', { class: 'advice' }, one.advice),
+          one.waitingType &&
+            h(
+              'div',
+              { class: 'actions' },
+              h('a', { class: 'button quiet', href: link('jobs', { type: one.waitingType, status: WAITING }) }, 'Show its jobs'),
+              cancelWaiting && action('Cancel its jobs', () => cancelWaiting(one.waitingType), { class: 'button quiet danger' }),
+            ),
         ),
       ),
     )

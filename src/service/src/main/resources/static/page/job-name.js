@@ -15,6 +15,9 @@ const PAUSE = 200;
 /** Members whose text names a job, the best first. */
 const TELLING = ['name', 'title', 'prompt', 'content', 'input', 'file', 'path', 'url', 'query', 'text', 'message'];
 
+/** A member's name, and its text or its number or Boolean. */
+const MEMBER = /"([^"\\]+)"\s*:\s*(?:"((?:[^"\\]|\\[^u]|\\u.{4})*)|(true|false|-?\d[\d.eE+-]*))/g;
+
 /** By the id of the job; empty for a payload that is private, or is neither JSON nor files. */
 const names = new Map();
 
@@ -59,11 +62,13 @@ export function jobName(job) {
   ];
 }
 
+/** A telling member, else the plain members as in "customer: acme, copies: 3", else the JSON itself. The JSON may be cut off. */
 function excerpt(payload) {
   const beginning = payload.slice(0, BEGINNING);
-  const member = TELLING.map(name => new RegExp(String.raw`"${name}"\s*:\s*("(?:[^"\\]|\\[^u]|\\u.{4})+)`).exec(beginning)).find(Boolean);
-  const text = (member ? JSON.parse(member[1] + '"') : beginning.replace(/["{}]/g, '')).replace(/\s+/g, ' ').trim();
-  return shortened(text);
+  const members = [...beginning.matchAll(MEMBER)].map(([, name, text, other]) => [name, other ?? JSON.parse(`"${text}"`)]);
+  const telling = TELLING.map(name => members.find(([key, value]) => key === name && value)).find(Boolean);
+  const text = telling?.[1] ?? (members.map(pair => pair.join(': ')).join(', ') || beginning.replace(/^"|"\s*$/g, ''));
+  return shortened(text.replace(/\s+/g, ' ').trim());
 }
 
 let isReading = false;

@@ -8,21 +8,7 @@ import { queryOf, searchField, timeFilter } from './job-filters.js';
 import { jobName } from './job-name.js';
 import { every, paced, updates } from './updates.js';
 import { network } from './network.js';
-import {
-  action,
-  age,
-  choice,
-  DEAD,
-  dueAt,
-  heading,
-  jobStatus,
-  problem,
-  progressBar,
-  STATUS_TEXT,
-  STATUSES,
-  timesOf,
-  WAITING,
-} from './parts.js';
+import { action, age, choice, DEAD, dueAt, heading, jobStatus, problem, progressBar, timesOf } from './parts.js';
 import { COUNTS } from './queues.js';
 import { link, replace } from './router.js';
 import { Selection } from './selection.js';
@@ -32,8 +18,6 @@ import { VirtualList } from './virtual-list.js';
 const FIRST = 100;
 const FURTHER = 1000;
 const COUNTS_PAUSE = 3000;
-
-const STATUS_CHOICES = [[WAITING, 'Waiting for a worker'], [DEAD, 'Dead'], ...STATUSES.map(name => [name, STATUS_TEXT[name]])];
 
 /** The filters that only links set. */
 const REMOVABLE = [
@@ -46,7 +30,13 @@ const REMOVABLE = [
 ];
 
 /** The links above the list. The peer does not count the retrying jobs, which are among the waiting and the scheduled ones. */
-const STATES = [[null, 'All', {}], ...COUNTS.toSpliced(-1, 0, [null, 'Retrying', { retrying: 'true' }])];
+const STATES = [
+  [null, 'All', {}],
+  ...COUNTS.toSpliced(-1, 0, [null, 'Retrying', { retrying: 'true' }]),
+  [null, 'Retried', { retried: 'true' }],
+  [null, 'Succeeded', { status: 'SUCCEEDED' }],
+  [null, 'Cancelled', { status: 'CANCELLED' }],
+];
 
 /** What was read for the latest filters, so that the way back leads to the same place in a long list. */
 let remembered = { filters: '', items: [], cursor: null };
@@ -88,6 +78,8 @@ export function jobRow(job) {
       job.children?.total > 0 && h('span', { class: 'label' }, `${count(job.children.succeeded)} of ${count(job.children.total)} children`),
       job.progress && h('span', null, progressBar(job.progress)),
       labels.map(text => h('span', { class: 'label' }, text)),
+      // Each row has two lines, so one with nothing else to say shows its id.
+      !error && !job.children?.total && !job.progress && !labels.length && h('span', { class: 'id' }, job.id),
     ),
     h('span', { class: 'took' }, waited),
     h('span', { class: 'took' }, worked),
@@ -139,18 +131,8 @@ export function show(view) {
     render(
       choices,
       searchField(filters.search, search),
-      choice('Status', filters.status, STATUS_CHOICES, status => replace('jobs', { ...filters, status, retrying: '' })),
       choice('Type', filters.type, network.typeChoices(filters.type), change('type')),
       choice('Machine', filters.worker, network.workerChoices(filters.worker), change('worker')),
-      choice(
-        'Retried',
-        filters.retried,
-        [
-          ['false', 'no'],
-          ['true', 'yes'],
-        ],
-        change('retried'),
-      ),
       timeFilter(filters),
       REMOVABLE.map(
         ([name, title]) =>

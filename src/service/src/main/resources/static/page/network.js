@@ -1,7 +1,7 @@
 // The machines and the work types that this peer knows, for all views.
 
 import { get } from './api.js';
-import { knownNames, peerName } from './format.js';
+import { knownNames, peerName, sharedNames } from './format.js';
 import { every, paced, updates } from './updates.js';
 
 class Network extends EventTarget {
@@ -31,7 +31,10 @@ class Network extends EventTarget {
   async read() {
     try {
       const [machines, members, types] = await Promise.all([get('workers', { limit: 1000 }), get('network/members'), get('work-types')]);
-      [...members.items, ...machines.items].filter(one => one.name).forEach(one => knownNames.set(one.peerId, one.name));
+      const named = [...members.items, ...machines.items].filter(one => one.name);
+      named.forEach(one => knownNames.set(one.peerId, one.name));
+      sharedNames.clear();
+      Map.groupBy(named, one => one.name).forEach((all, name) => all.some(one => one.peerId !== all[0].peerId) && sharedNames.add(name));
       this.pauses = new Map(members.items.map(one => [one.peerId, one.pausedUntil]));
       this.machines = machines.items.sort(
         (one, other) =>

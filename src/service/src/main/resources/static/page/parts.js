@@ -8,7 +8,6 @@ import { link } from './router.js';
 const OPEN = ['SCHEDULED', 'QUEUED', 'SOLICITING', 'DIALING', 'RUNNING'];
 
 export const OUTCOMES = ['SUCCEEDED', 'FAILED', 'REFUSED', 'CANCELLED', 'EXPIRED'];
-export const STATUSES = [...OPEN, ...OUTCOMES];
 
 /** Values of the filter for the status that stand for several. */
 export const WAITING = 'QUEUED,SOLICITING';

@@ -309,8 +309,8 @@ export class TaskStream {
   }
 }
 
-/** Hue and lightness come from the name, so a type has the same colour at each visit. Red is left to failures. */
-const typeColour = type => `oklch(${(DARK.matches ? 64 : 38) + (hash(type) % 3) * 10}% 0.13 ${70 + (hash(type) % 260)})`;
+/** Hue and lightness come from the name, so a type has the same colour at each visit. Hues run from green to violet, far from the red of failures. */
+const typeColour = type => `oklch(${(DARK.matches ? 64 : 38) + (hash(type) % 3) * 10}% 0.13 ${145 + (hash(type) % 150)})`;
 
 const endOf = bar => (bar.attempt?.end && bar.attempt.end !== 'SUCCEEDED' ? words(bar.attempt.end) : bar.outcome);
 

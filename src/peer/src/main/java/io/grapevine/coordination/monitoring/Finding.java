@@ -9,8 +9,17 @@ import org.jspecify.annotations.Nullable;
  * @param subject what was examined, in a few words
  * @param message the result
  * @param advice what to do, with the setting that helps; null if nothing
+ * @param waitingType the work type whose jobs wait without a worker, if this is about those
  */
-public record Finding(Severity severity, String subject, String message, @Nullable String advice) {
+public record Finding(
+    Severity severity,
+    String subject,
+    String message,
+    @Nullable String advice,
+    @Nullable String waitingType) {
+  public Finding(Severity severity, String subject, String message, @Nullable String advice) {
+    this(severity, subject, message, advice, null);
+  }
 
   /** The severity of a finding. */
   public enum Severity {

@@ -387,7 +387,7 @@ record NetworkCheck(
         }
         String name = names.find(bearers.getFirst()).orElseThrow();
         String message = "%s machines have the name %s.".formatted(bearers.size(), name);
-        found.add(Finding.warning("name", message, advice));
+        found.add(Finding.warning("machine names", message, advice));
       }
     }
     return found;

@@ -21,12 +21,12 @@ record QueueCheck(StoredQueue queue, CoordinationService service) implements Fin
         .limit(MAX_NAMED)
         .map(
             type ->
-                Finding.warning(
+                new Finding(
+                    Finding.Severity.WARNING,
                     "work type " + type,
                     "Its jobs wait, and no machine offers it.",
-                    "Start a worker for it. If the name is misspelt, cancel the jobs with POST"
-                        + " /api/v1/jobs/cancel?type="
-                        + type))
+                    "Start a worker for it. If the name is misspelt, cancel its jobs.",
+                    type.name()))
         .toList();
   }
 }
