@@ -1814,20 +1814,12 @@ paths:
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Month"
-        - name: limit
-          in: query
-          description: Most items.
-          schema: {type: integer, format: int32, default: 50, maximum: 1000, minimum: 1}
-        - name: cursor
-          in: query
-          description: The nextCursor of the previous page.
-          schema: {type: string, pattern: "^([0-9]{4}-(0[1-9]|1[0-2]))?_(DEPLOYMENT|MACHINE|POOL):[A-Za-z0-9_.-]*$"}
       responses:
         "200":
           description: OK
           content:
             application/json:
-              schema: {$ref: "#/components/schemas/RewardPage"}
+              schema: {$ref: "#/components/schemas/Rewards"}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -1840,7 +1832,7 @@ paths:
       operationId: exportRewards
       tags: [ledger]
       summary: Export the rewards as CSV
-      description: All pages of listRewards in one file. A name that a spreadsheet would run as a formula gets an apostrophe in front.
+      description: The rows of listRewards. A name that a spreadsheet would run as a formula gets an apostrophe in front.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Month"
@@ -1851,8 +1843,8 @@ paths:
             text/csv:
               schema: {type: string}
               example: |
-                month,kind,id,name,reward
-                2030-01,POOL,"gpus","",1250
+                month,kind,id,name,reward,jobs
+                2030-01,POOL,"gpus","",1250,250
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -2849,7 +2841,8 @@ components:
         subject: {type: string}
         message: {type: string}
         advice: {type: [string, "null"]}
-      required: [advice, message, severity, subject]
+        waitingType: {type: [string, "null"], description: "The work type whose jobs wait without a worker, if the finding is about those."}
+      required: [advice, message, severity, subject, waitingType]
 
     Findings:
       type: object
@@ -2858,7 +2851,7 @@ components:
       required: [findings]
       example:
         {findings: [{severity: WARNING, subject: "work type report", message: "Its jobs wait, and no machine offers it.",
-        advice: "Start a worker for it. If the name is misspelt, cancel the jobs with POST /api/v1/jobs/cancel?type=report"}]}
+        advice: "Start a worker for it. If the name is misspelt, cancel its jobs.", waitingType: report}]}
 
     InvitationRequest:
       type: object
@@ -4284,21 +4277,19 @@ components:
           type: string
           description: How the workers were admitted. The deployment is the peers that have the cluster's secret, or the instances of the application.
           x-extensible-enum: [DEPLOYMENT, MACHINE, POOL]
-        id: {type: string, description: "The peer id of a machine, or the name of a pool. It is empty for the deployment."}
+        id: {type: string, description: "The peer id of a machine, or the name of a pool. For the deployment, it is the attribute pool of its workers, or empty."}
         name: {type: [string, "null"], description: "The name that a machine has last given itself, which any other can take too."}
         reward: {type: integer, format: int64}
-      required: [id, kind, month, name, reward]
+        jobs: {type: [integer, "null"], format: int64, description: "The number of rewarded jobs. Null if a part of the sum is from before they were counted."}
+      required: [id, jobs, kind, month, name, reward]
 
-    RewardPage:
+    Rewards:
       type: object
       description: Sums of rewards, the oldest month first.
       properties:
         items: {type: array, items: {$ref: "#/components/schemas/Reward"}}
-        nextCursor:
-          type: [string, "null"]
-          description: The cursor for the next page; null on the last one.
-      required: [items, nextCursor]
-      example: {items: [{month: "2030-01", kind: POOL, id: gpus, name: null, reward: 1250}], nextCursor: null}
+      required: [items]
+      example: {items: [{month: "2030-01", kind: POOL, id: gpus, name: null, reward: 1250, jobs: 250}]}
 
     WorkTotalPage:
       type: object

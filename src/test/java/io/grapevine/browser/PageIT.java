@@ -300,7 +300,8 @@ class PageIT extends PageFixture {
     browser.see("1 succeeded, 0 failed");
     browser.textOf("[data-key=summarise] .chart i");
     browser.open(page("studio") + "#/rewards");
-    browser.see(" 7 12D3Koo");
+    browser.see(" 1 7 12D3Koo");
+    browser.see("Total");
     browser.select(".filters select", "earlier");
     browser.see("Nothing was earned");
   }

@@ -4,15 +4,13 @@ import { get, getBlob } from './api.js';
 import { h, render } from './dom.js';
 import { downloadButton } from './files.js';
 import { count, peerName } from './format.js';
-import { choice, heading } from './parts.js';
+import { choice, heading, recordTable } from './parts.js';
 import { link, replace } from './router.js';
-import { table } from './table.js';
 
-const PAGE = 200;
 const MONTHS = 24;
 
-export async function show({ element, parameters: { month, cursor }, signal }) {
-  const { items, nextCursor } = await get('rewards', { month, cursor, limit: PAGE }, signal);
+export async function show({ element, parameters: { month }, signal }) {
+  const { items } = await get('rewards', { month }, signal);
   const months = [...recentMonths(), 'earlier'].map(it => [it, it]);
   render(
     element,
@@ -25,9 +23,8 @@ export async function show({ element, parameters: { month, cursor }, signal }) {
       downloadButton(`rewards-${month || 'all'}.csv`, () => getBlob('rewards.csv', { month })),
     ),
     items.length
-      ? h('div', { class: 'scroll rewards' }, table([['Month', 'Payee', 'Reward', 'Id'], ...items.map(row)]))
+      ? recordTable(['Payee', 'Month', 'Jobs', 'Reward', 'Id'], [...items.map(row), total(items)])
       : h('p', { class: 'empty' }, 'Nothing was earned. You can set a reward for each ', h('a', { href: link('queues') }, 'queue'), '.'),
-    nextCursor && h('p', null, h('a', { href: link('rewards', { month, cursor: nextCursor }) }, 'Next page')),
   );
 }
 
@@ -38,7 +35,13 @@ function recentMonths() {
   );
 }
 
-function row({ month, kind, id, name, reward }) {
-  const payee = { MACHINE: `Machine ${peerName(name, id)}`, POOL: `Pool ${id}`, DEPLOYMENT: 'This deployment' }[kind];
-  return [month, payee, count(reward), kind === 'MACHINE' ? id : ''];
+function row({ month, kind, id, name, reward, jobs }) {
+  const payee = { MACHINE: `Machine ${peerName(name, id)}`, POOL: `Pool ${id}`, DEPLOYMENT: `This deployment${id && ', pool ' + id}` }[kind];
+  return [`${month} ${kind} ${id}`, [payee, month, jobs ? count(jobs) : '–', count(reward), kind === 'MACHINE' && h('code', null, id)]];
+}
+
+/** Old sums have no number of jobs, so neither has a total that includes one. */
+function total(items) {
+  const sum = name => h('strong', null, items.every(one => one[name]) ? count(items.reduce((all, one) => all + one[name], 0)) : '–');
+  return ['total', [h('strong', null, 'Total'), null, sum('jobs'), sum('reward'), null]];
 }

@@ -1,6 +1,8 @@
 package io.grapevine.coordination;
 
+import io.grapevine.job.selection.Attributes;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.limits.BoundedMap;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -38,6 +40,9 @@ public final class PeerNames {
    * many machines of a pool cannot displace a member that is off.
    */
   private final LinkedHashMap<PeerId, String> departed = new LinkedHashMap<>();
+
+  /** The attribute {@code pool} of each peer that has announced one since the start. */
+  private final Map<PeerId, String> pools = new BoundedMap<>(MAX_SIZE);
 
   /** How many announced peers have each name. */
   private final Map<String, Integer> counts = new HashMap<>();
@@ -186,6 +191,17 @@ public final class PeerNames {
           .findFirst()
           .ifPresent(this::remove);
     }
+  }
+
+  /** Notes the attributes that a peer has announced, of which only its pool is kept. */
+  public synchronized void heardAttributes(PeerId peer, Attributes attributes) {
+    pools.remove(peer);
+    attributes.find("pool").ifPresent(pool -> pools.put(peer, pool));
+  }
+
+  /** The pool that a peer says it is in, also after it has left; empty if it has named none. */
+  public synchronized String poolOf(PeerId peer) {
+    return pools.getOrDefault(peer, "");
   }
 
   /** Notes that a peer is not expected back. It is no longer listed, but keeps its name. */

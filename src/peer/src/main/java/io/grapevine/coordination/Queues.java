@@ -110,14 +110,15 @@ public interface Queues {
    *
    * @param month the month in UTC, such as {@code 2030-01}; empty for the time before months were
    *     kept
+   * @param jobs the number of rewarded jobs; null if a part of the sum is from before they were
+   *     counted
    */
-  record Earnings(String month, Payee payee, long reward) {}
+  record Earnings(String month, Payee payee, long reward, @Nullable Long jobs) {}
 
   /**
    * Lists the earnings in the order of their months and payees.
    *
    * @param month the only month to list, or null for all
-   * @param after the last entry of the previous page, whose reward does not matter, or null
    */
-  List<Earnings> rewards(@Nullable String month, @Nullable Earnings after, int limit);
+  List<Earnings> rewards(@Nullable String month);
 }

@@ -146,9 +146,7 @@ class BatchAuditTest {
         assertThat(client.finished(batch).status()).isEqualTo(JobStatus.SUCCEEDED);
         assertThat(all()).hasSizeGreaterThan(400);
         assertThat(
-                storageOf(store).queues().rewards(null, null, 10).stream()
-                    .mapToLong(Earnings::reward)
-                    .sum())
+                storageOf(store).queues().rewards(null).stream().mapToLong(Earnings::reward).sum())
             .isEqualTo(3L * 400);
       }
     }

@@ -3,11 +3,11 @@ package io.grapevine.ledger;
 import io.grapevine.libp2p.peer.PeerId;
 
 /**
- * Who earns the rewards for a worker's jobs. It follows from how the worker was admitted, and never
- * from anything that the worker says of itself.
+ * Who earns the rewards for a worker's jobs. It follows from how the worker was admitted. Only a
+ * peer of the deployment, which is trusted, has a say in it.
  *
- * @param id the peer id of a machine, or the name that an administrator has given a pool; empty for
- *     the deployment
+ * @param id the peer id of a machine, or the name that an administrator has given a pool. For the
+ *     deployment, it is the worker's attribute {@code pool}, or empty
  */
 public record Payee(Kind kind, String id) {
   /** The peers that have a cluster's secret, or are instances of an application. */
@@ -25,6 +25,11 @@ public record Payee(Kind kind, String id) {
 
   public static Payee pool(String name) {
     return new Payee(Kind.POOL, name);
+  }
+
+  /** This payee for a worker that says it is in this pool, which may be empty. */
+  public Payee withOwnPool(String pool) {
+    return kind == Kind.DEPLOYMENT ? new Payee(kind, pool) : this;
   }
 
   /** The stored form, such as {@code POOL:gpus}. */

@@ -704,7 +704,7 @@ class JobQueueTest {
               assertThat(values(get("outcomes", "OutcomePage"), "reward")).contains("7");
             });
 
-    JsonNode rewards = get("rewards", "RewardPage");
+    JsonNode rewards = get("rewards", "Rewards");
     assertThat(rewards.path("items"))
         .filteredOn(
             it -> text(it, "/kind").equals("MACHINE") && !text(it, "/month").equals("earlier"))
@@ -716,13 +716,13 @@ class JobQueueTest {
   }
 
   @Test
-  void rewardsComeInPagesButTheirCsvIsComplete() {
+  void rewardsAreCompleteAndHaveANumberOfJobsOnlyIfAllWereCounted() {
     PeerId machine = JobSamples.peer(1);
     peer.getBean(PeerNames.class).heard(machine, "=1+1", null);
     String insert =
 """
-INSERT INTO rewards SELECT '9000-01', 'POOL:a.b-' || value, 'one', value FROM json_each('%2$s')
-UNION ALL VALUES ('', 'MACHINE:%1$s', 'one', 1), ('', 'MACHINE:%1$s', 'other', 2)
+INSERT INTO rewards SELECT '9000-01', 'POOL:a.b-' || value, 'one', value, 7 FROM json_each('%2$s')
+UNION ALL VALUES ('', 'MACHINE:%1$s', 'one', 1, 1), ('', 'MACHINE:%1$s', 'other', 2, NULL)
 """
             .formatted(machine, IntStream.rangeClosed(1000, 2000).boxed().toList());
     peer.getBean(Database.class)
@@ -730,18 +730,15 @@ UNION ALL VALUES ('', 'MACHINE:%1$s', 'one', 1), ('', 'MACHINE:%1$s', 'other', 2
         .call(rows -> rows.execute(TestSql.of(rows, insert)))
         .join();
 
-    String cursor = text(get("rewards?month=9000-01&limit=1000", "RewardPage"), "/nextCursor");
-    JsonNode last = get("rewards?limit=1&cursor=" + cursor, "RewardPage");
-    assertThat(values(last, "id")).containsExactly("a.b-2000");
-    assertThat(last.path("nextCursor").isNull()).isTrue();
+    assertThat(get("rewards?month=9000-01", "Rewards").path("items")).hasSize(1_001);
     assertThat(send(ADA, "GET", "rewards.csv?month=9000-01", "").body().lines())
         .hasSize(1 + 1_001)
         .doesNotHaveDuplicates()
-        .endsWith("9000-01,POOL,\"a.b-2000\",\"\",2000");
+        .endsWith("9000-01,POOL,\"a.b-2000\",\"\",2000,7");
     assertThat(send(ADA, "GET", "rewards.csv?month=earlier", "").body())
-        .isEqualTo("month,kind,id,name,reward\r\nearlier,MACHINE,\"%s\",\"'=1+1\",3\r\n", machine);
+        .isEqualTo(
+            "month,kind,id,name,reward,jobs\r\nearlier,MACHINE,\"%s\",\"'=1+1\",3,\r\n", machine);
     call(ADA, "GET", "rewards.csv?month=2030-13", "", 400);
-    call(ADA, "GET", "rewards?cursor=POOL", "", 400);
   }
 
   @Test

@@ -198,7 +198,7 @@ public abstract class RestTest {
         public void setReward(WorkType type, long reward) {}
 
         @Override
-        public List<Earnings> rewards(@Nullable String month, @Nullable Earnings after, int limit) {
+        public List<Earnings> rewards(@Nullable String month) {
           return List.of();
         }
       };

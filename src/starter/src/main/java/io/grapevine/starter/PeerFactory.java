@@ -188,7 +188,8 @@ final class PeerFactory {
         worker.toConfig(
             names.own(),
             roles.contains(Role.WORKER) ? offerableTypes() : Collections.emptySortedMap());
-    SqlBackend backend = openBackend(persistence, identity.peerId());
+    names.heardAttributes(identity.peerId(), work.attributes());
+    SqlBackend backend = openBackend(persistence, names);
     boolean keepsAll = roles.contains(Role.REQUESTER) || jobs.keepAllOutcomes();
     PeerPermissions permissions = permissions(persistence, identity.peerId(), location);
     OutcomeLedger ledger = persistence.ledger(permissions);
@@ -317,8 +318,9 @@ final class PeerFactory {
         .toList();
   }
 
-  private SqlBackend openBackend(Persistence persistence, PeerId self) {
-    SqlBackend backend = persistence.jobs(self, membership::payeeOf);
+  private SqlBackend openBackend(Persistence persistence, PeerNames names) {
+    SqlBackend backend =
+        persistence.jobs(names.self(), it -> membership.payeeOf(it).withOwnPool(names.poolOf(it)));
     try {
       backend.requireOneNetwork(membership.keys().stream().map(PreSharedKey::fingerprint).toList());
     } catch (StoreException foreign) {

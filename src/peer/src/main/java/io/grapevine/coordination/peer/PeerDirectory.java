@@ -77,6 +77,7 @@ final class PeerDirectory {
   synchronized boolean heard(Announcement announcement, Instant now) {
     PeerId peer = announcement.peer();
     names.heard(peer, announcement.name(), now.plus(wallOffset.get()));
+    names.heardAttributes(peer, announcement.attributes());
     forgetSilent(now);
     boolean isNew = !isListed(peer, now);
     if (isNew) {

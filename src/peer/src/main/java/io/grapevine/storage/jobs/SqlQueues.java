@@ -261,22 +261,21 @@ final class SqlQueues implements Queues {
   }
 
   @Override
-  public List<Earnings> rewards(@Nullable String month, @Nullable Earnings after, int limit) {
-    Sql page =
+  public List<Earnings> rewards(@Nullable String month) {
+    Sql sums =
         sql.get("rewards")
-            .with("after_month", requireNonNullElse(month, after == null ? "" : after.month()))
-            .with("after_payee", after == null ? "" : after.payee().toText())
-            .with("last_month", requireNonNullElse(month, "9999-12"))
-            .with("limit", limit);
-    return StoreFailures.read(
-        database.query(
-                page,
-                (row, _) ->
-                    new Earnings(
-                        row.getString("month"),
-                        Payee.parse(row.getString("payee")),
-                        row.getLong("total")))
-            ::list);
+            .with("first_month", requireNonNullElse(month, ""))
+            .with("last_month", requireNonNullElse(month, "9999-12"));
+    return StoreFailures.read(database.query(sums, (row, _) -> earnings(row))::list);
+  }
+
+  private static Earnings earnings(ResultSet row) throws SQLException {
+    long jobs = row.getLong("jobs");
+    return new Earnings(
+        row.getString("month"),
+        Payee.parse(row.getString("payee")),
+        row.getLong("total"),
+        jobs == 0 ? null : jobs);
   }
 
   private void change(WorkType type, Sql update) {

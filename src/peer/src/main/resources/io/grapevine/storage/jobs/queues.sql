@@ -42,8 +42,8 @@ UPDATE ${schema}.queues SET attempt_timeout = :attempt_timeout, max_attempts = :
   backoff_max = :backoff_max WHERE type = :type
 
 -- name: rewards
-SELECT month, payee, sum(reward) AS total FROM ${schema}.rewards WHERE (month, payee) > (:after_month, :after_payee) AND month <= :last_month
-GROUP BY month, payee ORDER BY month, payee LIMIT :limit
+SELECT month, payee, sum(reward) AS total, CASE WHEN count(jobs) = count(*) THEN sum(jobs) ELSE 0 END AS jobs
+FROM ${schema}.rewards WHERE month BETWEEN :first_month AND :last_month GROUP BY month, payee ORDER BY month, payee
 
 -- name: set_rate
 UPDATE ${schema}.queues SET rate_jobs = :rate_jobs, rate_per = :rate_per WHERE type = :type

@@ -451,7 +451,7 @@ abstract class JobTreesContract {
   }
 
   private Map<Payee, Long> earnings() {
-    return storageOf(store).queues().rewards(null, null, 10).stream()
+    return storageOf(store).queues().rewards(null).stream()
         .collect(Collectors.toMap(Earnings::payee, Earnings::reward, Long::sum));
   }
 

@@ -113,12 +113,13 @@ class ReleasedStoreTest {
       assertThat(store.result(JobSamples.job(1))).contains(RESULT);
       assertThat(store.history(JobSamples.job(5)))
           .containsSequence(StoredJobs.rewarded(5, RESULT, 7));
-      assertThat(storageOf(store).queues().rewards(null, null, 10))
+      assertThat(storageOf(store).queues().rewards(null))
           .containsExactly(
               new Earnings(
                   schema == 1 ? "" : JobSamples.START.toString().substring(0, 7),
                   Payee.machine(JobSamples.peer(5)),
-                  7));
+                  7,
+                  null));
       assertThat(storageOf(store).queues().all().values())
           .extracting(Queues.State::reward)
           .containsExactly(7L);

@@ -153,8 +153,8 @@ abstract class RetentionTest {
     store.appendAll(StoredJobs.rewarded(1, result, 5), result).join();
 
     assertThat(apply(KEEP_NONE, after(LONG))).containsExactly(job(1));
-    assertThat(storageOf(store).queues().rewards(null, null, 10))
-        .containsExactly(new Earnings("2030-01", Payee.machine(JobSamples.peer(1)), 5));
+    assertThat(storageOf(store).queues().rewards(null))
+        .containsExactly(new Earnings("2030-01", Payee.machine(JobSamples.peer(1)), 5, 1L));
   }
 
   @Test

@@ -343,12 +343,12 @@ abstract class StoredQueueContract {
     }
 
     assertThat(count("jobs")).isZero();
-    assertThat(storageOf(store).queues().rewards(null, null, 10))
+    assertThat(storageOf(store).queues().rewards(null))
         .containsExactlyInAnyOrder(earned("2030-01", 1, 10), earned("2030-01", 2, 5));
   }
 
   @Test
-  void rewardsCountInTheMonthInWhichTheirJobsEndAndAreListedInPages() {
+  void rewardsCountInTheMonthInWhichTheirJobsEnd() {
     Content result = JobSamples.content("done");
     Instant february = Instant.parse("2030-02-01T00:00:00Z");
     for (int number = 1; number <= 3; number++) {
@@ -360,18 +360,17 @@ abstract class StoredQueueContract {
     }
     Queues queues = storageOf(store).queues();
 
-    List<Earnings> all = queues.rewards(null, null, 10);
+    List<Earnings> all = queues.rewards(null);
     assertThat(all)
         .containsExactlyInAnyOrder(
             earned("2030-01", 3, 5), earned("2030-02", 1, 5), earned("2030-02", 2, 5));
-    assertThat(queues.rewards("2030-01", null, 10)).containsExactly(all.get(0));
-    assertThat(queues.rewards(null, all.get(0), 1)).containsExactly(all.get(1));
-    assertThat(queues.rewards("2030-02", all.get(1), 10)).containsExactly(all.get(2));
-    assertThat(queues.rewards("", null, 10)).isEmpty();
+    assertThat(queues.rewards("2030-01")).containsExactly(all.getFirst());
+    assertThat(queues.rewards("")).isEmpty();
   }
 
+  /** Each job of these tests earns 5. */
   private static Earnings earned(String month, int worker, long reward) {
-    return new Earnings(month, Payee.machine(peer(worker)), reward);
+    return new Earnings(month, Payee.machine(peer(worker)), reward, reward / 5);
   }
 
   @Test

@@ -10,12 +10,8 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Requires;
-import io.grapevine.rest.model.PageView;
-import jakarta.validation.constraints.Max;
-import jakarta.validation.constraints.Min;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.MediaType;
@@ -31,14 +27,20 @@ final class RewardController {
   private static final String EARLIER = "earlier";
 
   private static final String MONTH = "\\d{4}-(?:0[1-9]|1[0-2])";
-  private static final Pattern CURSOR =
-      Pattern.compile("(|" + MONTH + ")_((?:DEPLOYMENT|MACHINE|POOL):[\\w.-]*)");
 
   private final Queues queues;
   private final PeerNames names;
 
   /** The name is the one that a machine has last given itself, and identifies no payee. */
-  record RewardView(String month, Payee.Kind kind, String id, @Nullable String name, long reward) {}
+  record RewardView(
+      String month,
+      Payee.Kind kind,
+      String id,
+      @Nullable String name,
+      long reward,
+      @Nullable Long jobs) {}
+
+  record Rewards(List<RewardView> items) {}
 
   RewardController(Queues queues, PeerNames names) {
     this.queues = queues;
@@ -47,39 +49,26 @@ final class RewardController {
 
   @GetMapping(path = "/api/v1/rewards", produces = MediaType.APPLICATION_JSON_VALUE)
   @Requires(AccessLevel.READ)
-  PageView<RewardView> list(
-      @RequestParam @Nullable String month,
-      @RequestParam(defaultValue = Parameters.LIMIT_DEFAULT) @Min(1) @Max(Parameters.MAX_LIMIT)
-          int limit,
-      @RequestParam @Nullable String cursor) {
-    List<Earnings> found =
-        queues.rewards(storedMonth(month), cursor == null ? null : position(cursor), limit + 1);
-    Earnings last = found.size() > limit ? found.get(limit - 1) : null;
-    return new PageView<>(
-        found.stream().limit(limit).map(this::view).toList(),
-        last == null ? null : last.month() + "_" + last.payee().toText());
+  Rewards list(@RequestParam @Nullable String month) {
+    return new Rewards(queues.rewards(storedMonth(month)).stream().map(this::view).toList());
   }
 
   /** The whole file is made before it is sent, so that an outage cannot leave a payee out. */
   @GetMapping(path = "/api/v1/rewards.csv", produces = "text/csv;charset=UTF-8")
   @Requires(AccessLevel.READ)
   ResponseEntity<String> export(@RequestParam @Nullable String month) {
-    StringBuilder csv = new StringBuilder("month,kind,id,name,reward\r\n");
-    PageView<RewardView> page = null;
-    do {
-      page = list(month, Parameters.MAX_LIMIT, page == null ? null : page.nextCursor());
-      page.items()
-          .forEach(
-              it ->
-                  csv.append(
-                      "%s,%s,%s,%s,%s\r\n"
-                          .formatted(
-                              it.month(),
-                              it.kind(),
-                              cell(it.id()),
-                              cell(requireNonNullElse(it.name(), "")),
-                              it.reward())));
-    } while (page.nextCursor() != null);
+    StringBuilder csv = new StringBuilder("month,kind,id,name,reward,jobs\r\n");
+    for (RewardView it : list(month).items()) {
+      csv.append(
+          "%s,%s,%s,%s,%s,%s\r\n"
+              .formatted(
+                  it.month(),
+                  it.kind(),
+                  cell(it.id()),
+                  cell(requireNonNullElse(it.name(), "")),
+                  it.reward(),
+                  Objects.toString(it.jobs(), "")));
+    }
     return ResponseEntity.ok()
         .header(HttpHeaders.CONTENT_DISPOSITION, "attachment; filename=rewards.csv")
         .body(csv.toString());
@@ -106,7 +95,8 @@ final class RewardController {
         payee.kind(),
         payee.id(),
         name,
-        sum.reward());
+        sum.reward(),
+        sum.jobs());
   }
 
   private static @Nullable String storedMonth(@Nullable String month) {
@@ -114,13 +104,5 @@ final class RewardController {
       throw Parameters.wrong("month", "must be a month such as 2030-01, or earlier");
     }
     return EARLIER.equals(month) ? "" : month;
-  }
-
-  private static Earnings position(String cursor) {
-    Matcher parts = CURSOR.matcher(cursor);
-    if (!parts.matches()) {
-      throw Parameters.wrong("cursor", "must be the nextCursor of an earlier page");
-    }
-    return new Earnings(parts.group(1), Payee.parse(parts.group(2)), 0);
   }
 }
