@@ -41,7 +41,9 @@ public final class PeerNames {
    */
   private final LinkedHashMap<PeerId, String> departed = new LinkedHashMap<>();
 
-  /** The attribute {@code pool} of each peer that has announced one since the start. */
+  /**
+   * The attribute {@code pool} of each peer that has one. It is stored, since it decides rewards.
+   */
   private final Map<PeerId, String> pools = new BoundedMap<>(MAX_SIZE);
 
   /** How many announced peers have each name. */
@@ -79,6 +81,12 @@ public final class PeerNames {
     /** Keeps the entry of a peer in place of its earlier one. */
     void keep(PeerId peer, Entry entry);
 
+    /** The stored pools of those peers that have one, the oldest first. */
+    Map<PeerId, String> loadPools();
+
+    /** Keeps the pool of a peer, which is empty for none. */
+    void keepPool(PeerId peer, String pool);
+
     /** Forgets a peer. */
     void remove(PeerId peer);
   }
@@ -93,6 +101,7 @@ public final class PeerNames {
     this.own = own;
     this.archive = archive;
     archive.load().forEach(this::restore);
+    pools.putAll(archive.loadPools());
     heard(self, own, null);
   }
 
@@ -193,10 +202,13 @@ public final class PeerNames {
     }
   }
 
-  /** Notes the attributes that a peer has announced, of which only its pool is kept. */
+  /** Notes the attributes of an announcement or a bid, of which only the pool is kept. */
   public synchronized void heardAttributes(PeerId peer, Attributes attributes) {
-    pools.remove(peer);
-    attributes.find("pool").ifPresent(pool -> pools.put(peer, pool));
+    String pool = attributes.find("pool").orElse("");
+    if (!pool.equals(poolOf(peer))) {
+      pools.put(peer, pool);
+      archive.keepPool(peer, pool);
+    }
   }
 
   /** The pool that a peer says it is in, also after it has left; empty if it has named none. */

@@ -132,6 +132,14 @@ class PeerNamesTest {
     }
 
     @Override
+    public Map<PeerId, String> loadPools() {
+      return Map.of();
+    }
+
+    @Override
+    public void keepPool(PeerId peer, String pool) {}
+
+    @Override
     public void remove(PeerId peer) {
       names.remove(peer);
     }

@@ -21,5 +21,13 @@ public final class NoArchive implements PeerNames.Archive {
   public void keep(PeerId peer, PeerNames.Entry entry) {}
 
   @Override
+  public Map<PeerId, String> loadPools() {
+    return Map.of();
+  }
+
+  @Override
+  public void keepPool(PeerId peer, String pool) {}
+
+  @Override
   public void remove(PeerId peer) {}
 }

@@ -4,7 +4,7 @@ import io.grapevine.libp2p.peer.PeerId;
 
 /**
  * Who earns the rewards for a worker's jobs. It follows from how the worker was admitted. Only a
- * peer of the deployment, which is trusted, has a say in it.
+ * trusted peer of the deployment can choose its id.
  *
  * @param id the peer id of a machine, or the name that an administrator has given a pool. For the
  *     deployment, it is the worker's attribute {@code pool}, or empty
@@ -27,7 +27,7 @@ public record Payee(Kind kind, String id) {
     return new Payee(Kind.POOL, name);
   }
 
-  /** This payee for a worker that says it is in this pool, which may be empty. */
+  /** Returns the deployment's payee for the given pool. Other kinds are returned unchanged. */
   public Payee withOwnPool(String pool) {
     return kind == Kind.DEPLOYMENT ? new Payee(kind, pool) : this;
   }

@@ -72,6 +72,25 @@ public final class SqlPeerNames implements PeerNames.Archive {
   }
 
   @Override
+  public Map<PeerId, String> loadPools() {
+    SequencedMap<PeerId, String> pools = new LinkedHashMap<>();
+    try {
+      database.forEachRow(
+          sql.get("load_pools").with("limit", PeerNames.MAX_SIZE),
+          row -> pools.putFirst(Columns.peer(row, "peer"), row.getString("pool")));
+      return pools;
+    } catch (DataAccessException broken) {
+      throw new StoreException(
+          "The pools of the peers cannot be read: " + broken.getMessage(), broken);
+    }
+  }
+
+  @Override
+  public void keepPool(PeerId peer, String pool) {
+    write(sql.get("keep_pool").with("peer", peer).with("pool", pool));
+  }
+
+  @Override
   public void remove(PeerId peer) {
     write(sql.get("remove").with("peer", peer));
   }

@@ -270,12 +270,9 @@ final class SqlQueues implements Queues {
   }
 
   private static Earnings earnings(ResultSet row) throws SQLException {
-    long jobs = row.getLong("jobs");
+    Long jobs = row.getObject("jobs") == null ? null : row.getLong("jobs");
     return new Earnings(
-        row.getString("month"),
-        Payee.parse(row.getString("payee")),
-        row.getLong("total"),
-        jobs == 0 ? null : jobs);
+        row.getString("month"), Payee.parse(row.getString("payee")), row.getLong("total"), jobs);
   }
 
   private void change(WorkType type, Sql update) {

@@ -42,7 +42,7 @@ UPDATE ${schema}.queues SET attempt_timeout = :attempt_timeout, max_attempts = :
   backoff_max = :backoff_max WHERE type = :type
 
 -- name: rewards
-SELECT month, payee, sum(reward) AS total, CASE WHEN count(jobs) = count(*) THEN sum(jobs) ELSE 0 END AS jobs
+SELECT month, payee, sum(reward) AS total, CASE WHEN count(jobs) = count(*) THEN sum(jobs) END AS jobs
 FROM ${schema}.rewards WHERE month BETWEEN :first_month AND :last_month GROUP BY month, payee ORDER BY month, payee
 
 -- name: set_rate

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.job.selection.Attributes;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.jobs.SqlPeerNames;
 import io.grapevine.storage.sql.UnreliableConnections.Fault;
@@ -20,6 +21,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -196,6 +198,17 @@ abstract class DatabaseContract {
 
     assertThat(archive.load().keySet())
         .containsExactly(peer(1), peer(5), peer(4), peer(3), peer(2));
+  }
+
+  @Test
+  void poolOfAWorkerSurvivesARestartEvenIfItsNameIsStillUnknown() {
+    new PeerNames(peer(1), "me", new SqlPeerNames(database))
+        .heardAttributes(peer(2), Attributes.of(Map.of("pool", "gpus")));
+    database.writer().submit(_ -> {}).join();
+
+    PeerNames restarted = new PeerNames(peer(1), "me", new SqlPeerNames(database));
+    assertThat(restarted.poolOf(peer(2))).isEqualTo("gpus");
+    assertThat(restarted.lookUp(peer(2))).isEmpty();
   }
 
   @Test
