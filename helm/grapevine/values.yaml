@@ -4,7 +4,7 @@
 image:
   # Required, since no registry has the image. docs/guides/kubernetes.md says how to build and push it.
   repository: ""
-  # Default: the chart's appVersion.
+  # A string, so quote a tag such as "2.0". Default: the chart's appVersion.
   tag: ""
   # Such as sha256:…, which pins the image whatever its tag is.
   digest: ""

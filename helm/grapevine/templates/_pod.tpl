@@ -112,7 +112,7 @@ spec:
         - name: GRAPEVINE_WORKER_WORKTYPES
           value: {{ join "," . | quote }}
         {{- end }}
-        {{- /* The requesters' meters sum the pods that have the same attribute "pool". */}}
+        {{- /* The requesters' meters and rewards sum the pods that have the same attribute "pool". */}}
         {{- if and $group.pool (not (regexMatch `(?i)["._]pool"` (toJson (list $group.configuration $group.extraEnv)))) }}
         - name: GRAPEVINE_WORKER_ATTRIBUTES_POOL
           value: {{ $group.pool | quote }}

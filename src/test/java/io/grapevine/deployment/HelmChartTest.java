@@ -2,7 +2,6 @@ package io.grapevine.deployment;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grapevine.network.membership.ClusterSecret;
@@ -483,7 +482,8 @@ class HelmChartTest {
   void imageTagMustBeAStringAndOtherNamesStayStrings() {
     assertThat(one(render("workers"), "Deployment").at(CONTAINER + "/image").asString())
         .isEqualTo("grapevine:20260101");
-    assertThatThrownBy(() -> helm.render("--set", "image.tag=2")).hasMessageContaining("tag");
+    assertThat(refusal("image.tag=2")).contains("tag");
+    assertThat(refusal("configuration.grapevine.worker.attributes.cuda=12")).contains("cuda");
     assertThat(helm.render("--set-string", "existingSecret=2.0").toString())
         .contains("\"secretName\":\"2.0\"");
   }

@@ -55,7 +55,7 @@ public final class SettingsCheck implements BindHandler {
       Set.of("debug", "info", "logging", "management", "server", "spring", "springdoc", "trace");
 
   /**
-   * The environment variables that the command line reads, and those that the Helm chart gives each
+   * The environment variables that the command line reads, and those that the Helm chart gives a
    * pool although only the service has these settings.
    */
   private static final Set<String> OF_OTHER_PROGRAMS =
@@ -65,7 +65,9 @@ public final class SettingsCheck implements BindHandler {
           "grapevine.python",
           "grapevine.key",
           "grapevine.access.keys.metrics.key",
-          "grapevine.access.keys.metrics.right");
+          "grapevine.access.keys.metrics.right",
+          "grapevine.llm.enabled",
+          "grapevine.scraper.enabled");
 
   private static final List<Removed> REMOVED =
       List.of(
