@@ -107,7 +107,7 @@ prepare_wheels() {
   needs_pip && prepare jar && GRAPEVINE_JAR=from-target python3 -m pip wheel -q --no-deps --wheel-dir target src/python src/python/launcher
 }
 
-# The Dockerfile needs BuildKit. If the plugin buildx is missing, this takes Debian's docker, which has it built in.
+# Runs a command with BuildKit. Without the buildx plugin, it uses Debian's docker, which includes BuildKit.
 with_buildkit() {
   local -x DOCKER_BUILDKIT=1 PATH=$PATH
   if ! docker buildx version >/dev/null 2>&1; then

@@ -2841,7 +2841,7 @@ components:
         subject: {type: string}
         message: {type: string}
         advice: {type: [string, "null"]}
-        waitingType: {type: [string, "null"], description: "The work type whose jobs wait without a worker, if the finding is about those."}
+        waitingType: {type: [string, "null"], description: "The work type that has waiting jobs but no worker. Null for other findings."}
       required: [advice, message, severity, subject, waitingType]
 
     Findings:

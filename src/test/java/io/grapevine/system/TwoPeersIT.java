@@ -84,7 +84,7 @@ class TwoPeersIT {
         submit("{\"type\":\"misspelt\",\"payload\":1,\"timeout\":\"1h\"}", "respond-async");
     Callable<String> findings = () -> get(requester, "/api/v1/doctor").toString();
 
-    await().atMost(PATIENCE).until(findings, it -> it.contains("work type misspelt"));
+    await().atMost(PATIENCE).until(findings, it -> it.contains("\"waitingType\":\"misspelt\""));
     send(requester, "/api/v1/jobs/" + job + "/cancel", "POST");
     await().atMost(PATIENCE).until(findings, it -> !it.contains("work type misspelt"));
   }

@@ -58,7 +58,7 @@ export function deadGroups(jobs, filters, isPartial, change) {
   );
 }
 
-/** Retries or deletes the jobs of a filter, page by page, and resolves to a report. */
+/** Retries, cancels or deletes the jobs of a filter, page by page, and resolves to a report. */
 export async function changeAll(verb, filter) {
   const skipped = [];
   let changed = 0;

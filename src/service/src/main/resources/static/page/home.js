@@ -34,7 +34,9 @@ const REEXAMINATION_PAUSE = 15000;
 let examined = { at: 0, findings: [] };
 
 export async function show({ element, parameters, signal, may }) {
-  const parts = Object.fromEntries(['findings', 'figures', 'machines', 'timeline', 'activity', 'latest'].map(name => [name, h('div')]));
+  const parts = Object.fromEntries(
+    ['report', 'findings', 'figures', 'machines', 'timeline', 'activity', 'latest'].map(name => [name, h('div')]),
+  );
   render(
     element,
     heading(
@@ -97,8 +99,9 @@ export async function show({ element, parameters, signal, may }) {
     render(parts.findings, findings(examined.findings, may('submit') && cancelWaiting));
   };
   const cancelWaiting = async type => {
-    if (confirm(`Cancel all waiting ${type} jobs?`)) {
-      await changeAll('cancel', { type, status: WAITING });
+    if (confirm(`Cancel all unfinished ${type} jobs?`)) {
+      const report = await changeAll('cancel', { type });
+      render(parts.report, h('p', { class: 'note plain', role: 'status' }, `${report} A child is cancelled only with its parent.`));
       examined.at = 0;
       await examine();
     }
@@ -141,7 +144,7 @@ function findings(all, cancelWaiting) {
             h(
               'div',
               { class: 'actions' },
-              h('a', { class: 'button quiet', href: link('jobs', { type: one.waitingType, status: WAITING }) }, 'Show its jobs'),
+              h('a', { class: 'button quiet', href: link('jobs', { type: one.waitingType }) }, 'Show its jobs'),
               cancelWaiting && action('Cancel its jobs', () => cancelWaiting(one.waitingType), { class: 'button quiet danger' }),
             ),
         ),
@@ -157,7 +160,9 @@ function figures({ running, totals, counted, isRead }) {
     'ul',
     { class: 'figures' },
     figure(isRead && atMost(running.length), 'running jobs', link('jobs', { status: 'RUNNING' })),
-    COUNTED.map(([text, filter], place) => figure(counted && atMost(counted[place]), text, link('jobs', filter))),
+    COUNTED.map(([text, filter], place) =>
+      figure(counted && atMost(counted[place]), text, link('jobs', filter), text === 'dead' && counted?.[place] > 0),
+    ),
     // A peer that is only a worker receives no outcomes, so a zero would be wrong there.
     done > 0 && [
       figure(count(done), 'jobs done in the network', link('outcomes', { status: 'SUCCEEDED' })),
@@ -168,8 +173,8 @@ function figures({ running, totals, counted, isRead }) {
 
 const atMost = number => (number < MAX_RUNNING ? count(number) : `${MAX_RUNNING}+`);
 
-function figure(value, text, href) {
-  return h('li', null, h('a', { href }, h('strong', null, value || '–'), ' ', h('span', null, text)));
+function figure(value, text, href, isBad = false) {
+  return h('li', null, h('a', { href }, h('strong', { class: isBad && 'danger' }, value || '–'), ' ', h('span', null, text)));
 }
 
 function machines(seen, may) {

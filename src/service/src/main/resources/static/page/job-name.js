@@ -15,8 +15,10 @@ const PAUSE = 200;
 /** Members whose text names a job, the best first. */
 const TELLING = ['name', 'title', 'prompt', 'content', 'input', 'file', 'path', 'url', 'query', 'text', 'message'];
 
-/** A member's name, and its text or its number or Boolean. */
-const MEMBER = /"([^"\\]+)"\s*:\s*(?:"((?:[^"\\]|\\[^u]|\\u.{4})*)|(true|false|-?\d[\d.eE+-]*))/g;
+const STRING = String.raw`"((?:[^"\\]|\\[^u]|\\u.{4})*)`;
+
+/** Matches a JSON member whose value is a string, a number, a boolean or a list of those. */
+const MEMBER = new RegExp(String.raw`"([^"\\]+)"\s*:\s*(?:${STRING}"?|(true|false|-?\d[\d.eE+-]*|\[(?!\s*[{[])[^\]]*\]?))`, 'g');
 
 /** By the id of the job; empty for a payload that is private, or is neither JSON nor files. */
 const names = new Map();
@@ -62,14 +64,18 @@ export function jobName(job) {
   ];
 }
 
-/** A telling member, else the plain members as in "customer: acme, copies: 3", else the JSON itself. The JSON may be cut off. */
+/** Returns the best naming member, else all plain members, else the JSON itself. The payload may be cut off. */
 function excerpt(payload) {
-  const beginning = payload.slice(0, BEGINNING);
-  const members = [...beginning.matchAll(MEMBER)].map(([, name, text, other]) => [name, other ?? JSON.parse(`"${text}"`)]);
-  const telling = TELLING.map(name => members.find(([key, value]) => key === name && value)).find(Boolean);
-  const text = telling?.[1] ?? (members.map(pair => pair.join(': ')).join(', ') || beginning.replace(/^"|"\s*$/g, ''));
+  const beginning = payload.slice(0, BEGINNING).trim();
+  const found = beginning.startsWith('{') || /^\[\s*\{/.test(beginning) ? [...beginning.matchAll(MEMBER)] : [];
+  const telling = TELLING.map(name => found.find(([, key, text]) => key === name && text)).find(Boolean);
+  const members = found.map(([, key, text, other]) => `${key}: ${other ?? decoded(text)}`).join(', ');
+  const string = telling?.[2] ?? new RegExp(`^${STRING}`).exec(beginning)?.[1];
+  const text = string === undefined ? members || beginning.replace(/^\{\s*\}$/, '') : decoded(string);
   return shortened(text.replace(/\s+/g, ' ').trim());
 }
+
+const decoded = text => JSON.parse(`"${text}"`);
 
 let isReading = false;
 

@@ -78,7 +78,7 @@ export function jobRow(job) {
       job.children?.total > 0 && h('span', { class: 'label' }, `${count(job.children.succeeded)} of ${count(job.children.total)} children`),
       job.progress && h('span', null, progressBar(job.progress)),
       labels.map(text => h('span', { class: 'label' }, text)),
-      // Each row has two lines, so one with nothing else to say shows its id.
+      // The second line shows the id if it would otherwise be empty.
       !error && !job.children?.total && !job.progress && !labels.length && h('span', { class: 'id' }, job.id),
     ),
     h('span', { class: 'took' }, waited),
@@ -169,7 +169,11 @@ function showStates({ element, parameters: { status: chosen, retried, retrying, 
           'a',
           {
             href: link('jobs', { ...others, type, ...filter }),
-            'aria-current': filter.status === chosen && filter.retried === retried && filter.retrying === retrying && 'true',
+            'aria-current':
+              filter.status === chosen &&
+              (filter.retried === retried || (chosen === DEAD && !retried)) &&
+              filter.retrying === retrying &&
+              'true',
           },
           title,
           name &&

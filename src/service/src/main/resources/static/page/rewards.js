@@ -12,10 +12,16 @@ const MONTHS = 24;
 export async function show({ element, parameters: { month }, signal }) {
   const { items } = await get('rewards', { month }, signal);
   const months = [...recentMonths(), 'earlier'].map(it => [it, it]);
+  const hasMachines = items.some(one => one.kind === 'MACHINE');
   render(
     element,
     heading('Rewards'),
-    h('p', { class: 'quiet' }, 'Months are in UTC. A machine chooses its own name, so pay by its id.'),
+    h(
+      'p',
+      { class: 'quiet' },
+      'Each job that succeeds earns the reward of its queue. Months are in UTC.',
+      hasMachines && ' A machine chooses its own name, so pay by its id.',
+    ),
     h(
       'div',
       { class: 'filters' },
@@ -23,7 +29,7 @@ export async function show({ element, parameters: { month }, signal }) {
       downloadButton(`rewards-${month || 'all'}.csv`, () => getBlob('rewards.csv', { month })),
     ),
     items.length
-      ? recordTable(['Payee', 'Month', 'Jobs', 'Reward', 'Id'], [...items.map(row), total(items)])
+      ? recordTable(['Payee', 'Month', 'Jobs', 'Reward', hasMachines ? 'Id' : ''], [...items.map(row), total(items)])
       : h('p', { class: 'empty' }, 'Nothing was earned. You can set a reward for each ', h('a', { href: link('queues') }, 'queue'), '.'),
   );
 }
@@ -36,7 +42,9 @@ function recentMonths() {
 }
 
 function row({ month, kind, id, name, reward, jobs }) {
-  const payee = { MACHINE: `Machine ${peerName(name, id)}`, POOL: `Pool ${id}`, DEPLOYMENT: `This deployment${id && ', pool ' + id}` }[kind];
+  const payee = { MACHINE: `Machine ${peerName(name, id)}`, POOL: `Pool ${id}`, DEPLOYMENT: `This deployment${id && ', pool ' + id}` }[
+    kind
+  ];
   return [`${month} ${kind} ${id}`, [payee, month, jobs ? count(jobs) : '–', count(reward), kind === 'MACHINE' && h('code', null, id)]];
 }
 

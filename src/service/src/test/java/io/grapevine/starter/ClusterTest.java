@@ -166,7 +166,10 @@ class ClusterTest {
   private static void assertNetworkIsHealthy(Machine machine) throws Exception {
     assertThat(machine.get("doctor").path("findings").valueStream())
         .filteredOn(
-            it -> it.path("subject").asString().matches("network|name|bootstrap|port|peer .*"))
+            it ->
+                it.path("subject")
+                    .asString()
+                    .matches("network|machine names|bootstrap|port|peer .*"))
         .isNotEmpty()
         .allMatch(it -> it.path("severity").asString().equals("OK"));
   }

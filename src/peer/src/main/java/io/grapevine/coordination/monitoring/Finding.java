@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * @param subject what was examined, in a few words
  * @param message the result
  * @param advice what to do, with the setting that helps; null if nothing
- * @param waitingType the work type whose jobs wait without a worker, if this is about those
+ * @param waitingType the work type that has waiting jobs but no worker; null for other findings
  */
 public record Finding(
     Severity severity,

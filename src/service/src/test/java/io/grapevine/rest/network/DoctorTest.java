@@ -11,6 +11,6 @@ class DoctorTest extends RestTest {
     assertThat(json(get("/api/v1/doctor")).path("findings").get(0).toString())
         .isEqualTo(
             "{\"severity\":\"WARNING\",\"subject\":\"peer attic\",\"message\":\"It cannot be"
-                + " dialled.\",\"advice\":\"Open its port.\"}");
+                + " dialled.\",\"advice\":\"Open its port.\",\"waitingType\":null}");
   }
 }
