@@ -416,7 +416,7 @@ class JobHandlerTest {
 
     assertThatThrownBy(() -> jobs.await(id, PATIENCE)).hasMessageContaining(error);
     var job = context.getBean(Peer.class).store().find(ClientViews.internal(id)).orElseThrow();
-    assertThat(job.outcome().failure().code()).isEqualTo(FailureCode.INPUT_REJECTED);
+    assertThat(job).extracting("outcome.failure.code").isEqualTo(FailureCode.INPUT_REJECTED);
     assertThat(job.attempts()).hasSize(type.equals("order") ? 2 : 1);
   }
 
