@@ -396,7 +396,7 @@ class FileRetentionModelTest {
               .isIn(FileState.EVICTABLE);
           assertThat(reviewed.get(use.file()))
               .as("the evicted %s", use.file())
-              .isIn(capacity == PLENTY ? Set.of(FileState.SPENT_PAYLOAD) : FileState.EVICTABLE);
+              .isIn(capacity == PLENTY ? FileState.DISPOSABLE : FileState.EVICTABLE);
           use.job().root.hasLostFile = true;
           model.uses.remove(use);
         }
