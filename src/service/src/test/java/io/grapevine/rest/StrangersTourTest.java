@@ -71,6 +71,10 @@ class StrangersTourTest extends RestTest {
       if (SUBMITTING.contains(operation)) {
         return "submit";
       }
+      if (operation.equals("findFinishedJobs")) {
+        // This query is a POST only because its ids do not fit into a URL.
+        return "read";
+      }
       return (method.equals("GET") && !operation.isEmpty()) || path.startsWith("/api/v1/session/")
           ? "read"
           : "admin";
