@@ -466,6 +466,10 @@ paths:
         content:
           application/json:
             schema: {$ref: "#/components/schemas/JobIds"}
+            examples:
+              oneJob:
+                summary: One job
+                value: {ids: ["01a2cf58-425f-72bb-a40b-1e45c6634f66"]}
         required: true
       responses:
         "200":
