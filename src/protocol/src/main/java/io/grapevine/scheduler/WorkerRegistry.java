@@ -170,6 +170,17 @@ final class WorkerRegistry {
     worker(grant.worker()).reliability().allowTrial();
   }
 
+  /**
+   * Frees the slot of an attempt whose result waits at its worker. Usually such an attempt keeps
+   * its slot, so that no more results pile up. But if it waits for an older tree, that tree may
+   * need the slot, and the two would deadlock.
+   */
+  void releaseSlot(Attempt attempt, Instant now) {
+    Optional.ofNullable(
+            worker(attempt.worker).ended(attempt.token, attempt.slot, Duration.ZERO, now))
+        .ifPresent(Stopwatch::close);
+  }
+
   /** An attempt is over, or has left this scheduler. */
   void ended(Attempt attempt, Instant now) {
     KnownWorker worker = worker(attempt.worker);

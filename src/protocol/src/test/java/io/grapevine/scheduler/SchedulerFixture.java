@@ -124,6 +124,7 @@ final class SchedulerFixture {
     private boolean isGone;
     private boolean isStalled;
     private boolean isDeclining;
+    private boolean reportsUse;
     private Supplier<@Nullable Failure> failure = () -> null;
 
     private Machine(int number, int slots, Duration runTime) {
@@ -150,6 +151,11 @@ final class SchedulerFixture {
     /** The worker bids, and declines every award. */
     void declining() {
       isDeclining = true;
+    }
+
+    /** The worker counts the slots in use in its bids. All its jobs must be of one kind. */
+    void reportingUse() {
+      reportsUse = true;
     }
 
     Machine biddingAfter(Duration time) {
@@ -198,17 +204,23 @@ final class SchedulerFixture {
   }
 
   static Bid bid(long offer, int worker, int slots, Load load) {
-    return bid(offer, worker, slots, load, MAX_PAYLOAD_SIZE, Attributes.NONE);
+    return bid(offer, worker, slots, null, load, MAX_PAYLOAD_SIZE, Attributes.NONE);
   }
 
   private static Bid bid(
-      long offer, int worker, int slots, Load load, long maxPayloadSize, Attributes attributes) {
+      long offer,
+      int worker,
+      int slots,
+      @Nullable Integer inUse,
+      Load load,
+      long maxPayloadSize,
+      Attributes attributes) {
     return new Bid(
         offer,
         peer(worker),
         reservation(worker),
         slots,
-        null,
+        inUse,
         HELD,
         maxPayloadSize,
         load,
@@ -415,6 +427,7 @@ final class SchedulerFixture {
                   offer.id(),
                   machine.number,
                   free,
+                  machine.reportsUse ? machine.used : null,
                   load,
                   machine.maxPayloadSize,
                   machine.attributes)));

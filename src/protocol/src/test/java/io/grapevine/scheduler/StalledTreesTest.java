@@ -20,6 +20,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class StalledTreesTest {
@@ -90,6 +91,23 @@ class StalledTreesTest {
         .returns(JobStatus.FAILED, Outcome::status)
         .asString()
         .contains(StalledTrees.NO_SPACE.detail());
+  }
+
+  /** Without a slot the oldest tree never ends, and the newer ones wait for its end. */
+  @ParameterizedTest
+  @CsvSource({"OLDER_SPLIT_JOB, 2", "DISK_FULL, 1"})
+  void waitingResultFreesItsSlotOnlyIfAnOlderTreeGoesFirst(Cause cause, int started) {
+    SchedulerFixture remote = new SchedulerFixture();
+    remote.worker(1, 1, Duration.ofDays(1)).reportingUse();
+    remote.submit(1, 2);
+    remote.run(Duration.ofSeconds(1));
+    AttemptId finished = new AttemptId(job(1), 1);
+
+    remote.free(finished);
+    remote.news(new AttemptEvent.TreeLacksSpace(finished, cause));
+    remote.run(Duration.ofSeconds(3));
+
+    assertThat(remote.started).hasSize(started);
   }
 
   /** Runs a child with a single attempt on a peer that is its own only worker. */

@@ -167,6 +167,21 @@ class SmallDiskTest {
   }
 
   @Test
+  void oldestTreeGetsTheSlotOfAPartWhoseResultWaitsForIt() throws IOException {
+    try (var world = new SmallDiskWorld(directory, true, 1, 128 << 20)) {
+      JobOptions later = JobOptions.builder().delay(Duration.ofMinutes(30)).build();
+      Plan late = new Plan(SmallDiskWorld.CONVERT, 1, 1, List.of(), later);
+      JobId oldest = world.submit("ada", video(1, late)).orElseThrow();
+      JobId newer = world.submit("ada", video(1, Plan.leaf(1, 95))).orElseThrow();
+
+      world.runUntilEnded(List.of(oldest, newer));
+
+      assertThat(world.job(oldest).status()).isEqualTo(JobStatus.SUCCEEDED);
+      assertThat(world.job(newer).status()).isEqualTo(JobStatus.SUCCEEDED);
+    }
+  }
+
+  @Test
   void cancelledTreeThatWasTooLargeHoldsBackNoBatchOnTheEmptyDisk() throws IOException {
     try (var world = new SmallDiskWorld(directory, true, 1, 128 << 20)) {
       JobId giant = world.submit("ada", video(2, Plan.leaf(SPACE, 1))).orElseThrow();
