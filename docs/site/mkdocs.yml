@@ -128,7 +128,6 @@ nav:
       - develop/tests.md
       - develop/simulations.md
       - develop/benchmarks.md
-      - develop/main-text.md
       - develop/releasing.md
       - The libp2p stack:
           - develop/libp2p.md

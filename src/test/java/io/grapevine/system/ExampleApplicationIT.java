@@ -137,7 +137,7 @@ class ExampleApplicationIT {
     }
     assertThat(Files.readString(log())).contains(":: Spring Boot ::", "[shop]");
     assertThat(String.join(" ", entries(project.resolve("target/shop.jar"))))
-        .doesNotContain("pdfbox", "jsoup", "swagger", "crawler", "security", "actuator", "health")
+        .doesNotContain("jsoup", "swagger", "crawler", "security", "actuator", "health")
         .doesNotContain("spring-boot-jdbc", "spring-boot-flyway", "dataformat")
         .doesNotContain("opentelemetry", "prometheus", "micrometer-tracing");
   }

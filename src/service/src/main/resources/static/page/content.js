@@ -106,10 +106,9 @@ function viewsOf(text, mediaType) {
   const type = essence(mediaType);
   const value = isJson(type) ? parsed(text) : undefined;
   const pieces = STREAMS.includes(type) ? piecesOf(text) : null;
-  const prose = type === 'text/markdown' ? text : typeof value?.markdown === 'string' && value.markdown;
   const rows = SEPARATORS.has(type) ? csvRows(text, SEPARATORS.get(type)) : recordRows(pieces ?? value);
   return {
-    ...(prose && { Text: () => beginning(prose, markdown) }),
+    ...(type === 'text/markdown' && text && { Text: () => beginning(text, markdown) }),
     ...(rows && { Table: () => table(rows) }),
     Source: () => beginning(text, shown => h('pre', null, isJson(type) ? indentedJson(shown) : shown)),
   };

@@ -3,7 +3,7 @@
  *
  * <p>{@link io.grapevine.scraper.worker.WebScrapeHandler} handles one page. {@code PageFetcher}
  * dials only addresses that {@link io.grapevine.work.http.TargetPolicy} allows and follows
- * redirects, and the package {@code page} extracts the content.
+ * redirects, and {@code ScrapedPage} reads the content with jsoup.
  */
 @NullMarked
 package io.grapevine.scraper;

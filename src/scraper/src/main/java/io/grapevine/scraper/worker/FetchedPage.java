@@ -3,29 +3,21 @@ package io.grapevine.scraper.worker;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.job.data.Bytes;
-import io.grapevine.scraper.page.Body;
-import io.grapevine.scraper.page.ContentCodings;
-import io.grapevine.scraper.page.MediaType;
-import io.grapevine.scraper.page.Refresh;
-import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.http.HttpUrl;
 import io.grapevine.work.http.Responses;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.PushbackInputStream;
-import java.io.SequenceInputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.ToIntFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.apache.hc.core5.http.ClassicHttpResponse;
 import org.apache.hc.core5.http.Header;
@@ -33,24 +25,18 @@ import org.apache.hc.core5.http.HttpHeaders;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The response of a target: a page, or a redirect to one. Any status is valid: a page that says
- * "not found" is a page.
+ * The response of a target, which is a page or a redirect to one. Any status is valid.
  *
  * @param address the URL that answered
  * @param headers the values of each header, by its name in any case
- * @param body the decompressed body; empty for a redirect, and for media, which are not downloaded
- * @param truncated whether a part of the body is missing
- * @param sentCharset the character set in which the site sent the page, if a browser has rewritten
- *     it
+ * @param body the decompressed body; empty for a redirect, and for anything that is not text
  */
-record FetchedPage(
-    HttpUrl address,
-    int statusCode,
-    Map<String, List<String>> headers,
-    Bytes body,
-    boolean truncated,
-    @Nullable Charset sentCharset) {
+record FetchedPage(HttpUrl address, int statusCode, Map<String, List<String>> headers, Body body) {
   private static final Set<Integer> REDIRECTS = Set.of(301, 302, 303, 307, 308);
+  private static final Pattern HTML = Pattern.compile("(?i)(text/html|application/xhtml\\+xml)\\b");
+  private static final Pattern OTHER_TEXT =
+      Pattern.compile("(?i)text/|application/([\\w.-]+\\+)?(json|xml)\\b");
+  private static final Pattern CHARSET = Pattern.compile("(?i)charset=\"?(\\w[\\w.:-]*)");
 
   FetchedPage {
     Map<String, List<String>> byName = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
@@ -58,27 +44,14 @@ record FetchedPage(
     headers = byName;
   }
 
-  /** A response as the site sent it. */
-  FetchedPage(
-      HttpUrl address,
-      int statusCode,
-      Map<String, List<String>> headers,
-      Bytes body,
-      boolean truncated) {
-    this(address, statusCode, headers, body, truncated, null);
-  }
-
   /**
    * Reads a response.
    *
-   * @param maxSize the maximum size in bytes of the body, as sent and after decompression; the rest
-   *     is cut off
-   * @param larger a function that may give another limit for a page that was cut off
-   * @throws IOException if the connection breaks before the body begins, or the body is encoded in
-   *     another way than its header says
+   * @param maxSize the maximum size of the body in bytes, both as sent and after decompression
+   * @throws IOException if the connection breaks before the body begins, or the body cannot be
+   *     decompressed
    */
-  static FetchedPage read(
-      HttpUrl address, ClassicHttpResponse response, int maxSize, ToIntFunction<FetchedPage> larger)
+  static FetchedPage read(HttpUrl address, ClassicHttpResponse response, int maxSize)
       throws IOException {
     Map<String, List<String>> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     for (Header header : response.getHeaders()) {
@@ -86,71 +59,57 @@ record FetchedPage(
           .computeIfAbsent(header.getName(), name -> new ArrayList<>())
           .add(header.getValue() == null ? "" : header.getValue().strip());
     }
-    FetchedPage head =
-        new FetchedPage(address, response.getCode(), headers, Bytes.wrap(new byte[0]), false);
-    if (head.redirect().isPresent() || head.type().isMedia()) {
+    FetchedPage head = new FetchedPage(address, response.getCode(), headers, Body.EMPTY);
+    // Some sites give their robots.txt a wrong type, and its rules still apply.
+    boolean mayBeText =
+        head.isText()
+            || head.header(HttpHeaders.CONTENT_TYPE).isEmpty()
+            || "/robots.txt".equals(address.uri().getPath());
+    if (head.redirect().isPresent() || !mayBeText) {
       return head;
     }
-    PushbackInputStream in = new PushbackInputStream(Responses.content(response));
-    Body sent = Body.readStart(in, maxSize);
-    FetchedPage page = head.with(sent, maxSize);
-    int limit = larger.applyAsInt(page);
-    if (limit <= maxSize) {
-      return page;
-    }
-    InputStream all = new SequenceInputStream(new ByteArrayInputStream(sent.bytes()), in);
-    return head.with(Body.read(all, limit), limit);
+    Body sent = Body.read(Responses.content(response), maxSize);
+    String coding = sent.bytes().length == 0 ? "" : head.header(HttpHeaders.CONTENT_ENCODING);
+    Body body =
+        switch (coding.toLowerCase(Locale.ROOT)) {
+          case "gzip", "x-gzip" -> sent.gunzip(maxSize);
+          case "br", "deflate", "zstd" ->
+              throw new IOException(
+                  "the body is compressed with %s, but only gzip was requested".formatted(coding));
+          default -> sent; // Browsers ignore an unknown coding too, such as "none".
+        };
+    return new FetchedPage(address, response.getCode(), headers, body);
   }
 
-  private FetchedPage with(Body sent, int maxSize) throws IOException {
-    Body read = ContentCodings.decode(sent, header(HttpHeaders.CONTENT_ENCODING), maxSize);
-    return new FetchedPage(
-        address, statusCode, headers, Bytes.wrap(read.bytes()), read.truncated());
+  /** A response without a type counts as HTML if it begins with a tag. */
+  boolean isHtml() {
+    String type = header(HttpHeaders.CONTENT_TYPE);
+    return type.isEmpty()
+        ? new String(body.bytes(), UTF_8).replace("\uFEFF", "").stripLeading().startsWith("<")
+        : HTML.matcher(type).lookingAt();
   }
 
-  /** Whether a browser would run its scripts, and it is no refusal or error. */
-  boolean hasScripts() {
-    return statusCode / 100 == 2
-        && body.size() > 0
-        && Set.of("", "text/html", "application/xhtml+xml").contains(type().essence());
+  boolean isText() {
+    return isHtml() || OTHER_TEXT.matcher(header(HttpHeaders.CONTENT_TYPE)).lookingAt();
   }
 
-  /** Size of the body; the announced one if it was not downloaded. */
-  long size() {
-    String announced = header(HttpHeaders.CONTENT_LENGTH);
-    return body.size() == 0 && type().isMedia() && announced.matches("[0-9]{1,18}")
-        ? Long.parseLong(announced)
-        : body.size();
+  /** The character set that the header names; null if it names none that this Java has. */
+  @Nullable Charset charset() {
+    Matcher label = CHARSET.matcher(header(HttpHeaders.CONTENT_TYPE));
+    return label.find() ? Charset.forName(label.group(1), null) : null;
   }
 
-  /** The value of a header, or all of them separated by commas; empty if it is missing. */
+  /** The value of a header, or all its values separated by commas; empty if it is missing. */
   String header(String name) {
     return String.join(", ", headers.getOrDefault(name, List.of()));
   }
 
-  /** The announced type. */
-  MediaType type() {
-    return MediaType.parse(header(HttpHeaders.CONTENT_TYPE));
-  }
-
-  /** Where a redirect leads; otherwise empty. */
+  /** The target of a redirect; empty for other responses. */
   Optional<String> redirect() {
     return headers.getOrDefault(HttpHeaders.LOCATION, List.of()).stream()
         .filter(location -> REDIRECTS.contains(statusCode) && !location.isEmpty())
         .findFirst()
         .map(FetchedPage::sentText);
-  }
-
-  /** The other page that replaces this one by a {@link Refresh}, if there is one. */
-  Optional<HttpUrl> refresh() {
-    String header = sentText(header("Refresh"));
-    Optional<String> target =
-        Refresh.target(header, body.array(), type(), address.toString(), statusCode / 100 == 2);
-    try {
-      return target.map(address::resolve).filter(url -> !url.equals(address));
-    } catch (WorkFailedException noPage) {
-      return Optional.empty();
-    }
   }
 
   /** The text of a header whose bytes were read as ISO 8859-1. Other bytes than UTF-8 are kept. */

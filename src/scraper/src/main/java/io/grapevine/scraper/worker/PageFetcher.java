@@ -2,7 +2,7 @@ package io.grapevine.scraper.worker;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
-import io.grapevine.scraper.page.html.PlainText;
+import io.grapevine.job.data.WellFormedText;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.http.BoundedHttpClient;
@@ -21,7 +21,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import java.util.function.ToIntFunction;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import org.apache.hc.client5.http.ConnectTimeoutException;
@@ -36,9 +35,6 @@ import org.apache.hc.core5.http.HttpHeaders;
 final class PageFetcher implements AutoCloseable {
   private static final int MAX_REDIRECTS = 20;
 
-  /** Pages that refresh more often than this in a row take turns, and lead nowhere. */
-  private static final int MAX_REFRESHES = 5;
-
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
   private static final int MAX_REASON_LENGTH = 200;
 
@@ -52,7 +48,7 @@ final class PageFetcher implements AutoCloseable {
 
   private final ScrapeConfig config;
   private final TargetAddresses addresses;
-  private final Browser browser;
+
   private final BoundedHttpClient client;
   private final PolitenessPolicy politeness;
   private final String userAgent;
@@ -65,7 +61,7 @@ final class PageFetcher implements AutoCloseable {
             new TargetPolicy(config.allowedTargets(), own),
             resolver,
             "To allow it, set grapevine.web-scrape.allowed-networks at the worker.");
-    this.browser = new Browser(config.browser(), addresses);
+
     this.client = new BoundedHttpClient(tls, CONNECT_TIMEOUT, WebScrapeHandler.CONCURRENCY);
     this.politeness = new PolitenessPolicy(config.politeness(), this::robots);
     String contact = config.politeness().contact();
@@ -77,30 +73,11 @@ final class PageFetcher implements AutoCloseable {
    * Fetches a page, following redirects as browsers do. Waits until this worker may make a request
    * to the site.
    *
-   * @param larger a function that may give another limit for a page that was cut off; called on
-   *     another thread
    * @throws WorkFailedException if that fails
    */
-  FetchedPage fetch(PageRequest request, ToIntFunction<FetchedPage> larger, WorkContext job)
-      throws InterruptedException {
-    boolean renders = Boolean.TRUE.equals(request.render());
-    if (renders) {
-      browser.checkFor(request);
-    }
+  FetchedPage fetch(PageRequest request, WorkContext job) throws InterruptedException {
     Set<String> visited = new HashSet<>();
-    FetchedPage page =
-        follow(
-            request, larger, MAX_REDIRECTS, target -> politeness.awaitPermit(target, visited, job));
-    if (!renders || !page.hasScripts()) {
-      return page;
-    }
-    job.progress(50, "running the scripts of " + page.address());
-    return browser.render(page, userAgent, request.maxSize(config));
-  }
-
-  /** Whether this worker can run the scripts of a page. */
-  boolean renders() {
-    return browser.isUsable();
+    return follow(request, MAX_REDIRECTS, target -> politeness.awaitPermit(target, visited, job));
   }
 
   /** Waits until a request may be made. */
@@ -111,35 +88,24 @@ final class PageFetcher implements AutoCloseable {
 
   private FetchedPage robots(HttpUrl address) throws InterruptedException {
     return follow(
-        new PageRequest(address.toString(), null, PolitenessPolicy.MAX_RULES_SIZE, null),
-        _ -> 0,
+        new PageRequest(address.toString(), null, PolitenessPolicy.MAX_RULES_SIZE),
         MAX_ROBOTS_REDIRECTS,
         target -> {});
   }
 
-  private FetchedPage follow(
-      PageRequest request, ToIntFunction<FetchedPage> larger, int maxRedirects, Gate gate)
+  private FetchedPage follow(PageRequest request, int maxRedirects, Gate gate)
       throws InterruptedException {
     long timeLeft = config.fetchTimeout().toNanos();
-    Cookies cookies = new Cookies();
+
     HttpUrl target = HttpUrl.parse(request.url());
-    FetchedPage firstRefreshing = null;
-    int refreshes = 0;
+
     for (int redirects = 0; redirects <= maxRedirects; redirects++) {
       gate.pass(target);
       long start = System.nanoTime();
-      FetchedPage page = get(target, request, larger, cookies, start + timeLeft);
+      FetchedPage page = get(target, request, start + timeLeft);
       Optional<HttpUrl> next = redirect(page);
       if (next.isEmpty()) {
-        // A browser follows refreshes itself, and with scripts they may lead elsewhere.
-        next = Boolean.TRUE.equals(request.render()) ? Optional.empty() : page.refresh();
-        if (next.isEmpty()) {
-          return page;
-        }
-        firstRefreshing = firstRefreshing == null ? page : firstRefreshing;
-        if (++refreshes > MAX_REFRESHES) {
-          return firstRefreshing;
-        }
+        return page;
       }
       target = next.get();
       timeLeft -= System.nanoTime() - start;
@@ -169,12 +135,7 @@ final class PageFetcher implements AutoCloseable {
   }
 
   /** Makes one request to one URL; every request of a fetch goes through here. */
-  private FetchedPage get(
-      HttpUrl target,
-      PageRequest page,
-      ToIntFunction<FetchedPage> larger,
-      Cookies cookies,
-      long deadline)
+  private FetchedPage get(HttpUrl target, PageRequest page, long deadline)
       throws InterruptedException {
     List<InetAddress> allowed = addresses.of(target.host(), target.port(), target, deadline);
     HttpUriRequestBase request = target.request("GET");
@@ -183,11 +144,10 @@ final class PageFetcher implements AutoCloseable {
     request.setHeader(HttpHeaders.ACCEPT_LANGUAGE, ACCEPT_LANGUAGE);
     request.setHeader(HttpHeaders.ACCEPT_ENCODING, "gzip");
     page.setHeaders(target, request);
-    cookies.send(target, request);
+
     int maxSize = page.maxSize(config);
     Duration time = Duration.ofNanos(Math.max(1, deadline - System.nanoTime()));
-    // Some answers never end. Browsers show them; this reads what came until shortly before the
-    // end.
+    // Some responses never end, so this keeps what has arrived shortly before the timeout.
     Duration patience = time.multipliedBy(9).dividedBy(10);
     long cutAt = System.nanoTime() + patience.toNanos();
     CompletableFuture<Void> cut = new CompletableFuture<>();
@@ -195,14 +155,7 @@ final class PageFetcher implements AutoCloseable {
         cut.completeOnTimeout(null, patience.toNanos(), NANOSECONDS).thenRunAsync(request::cancel);
     try {
       return client.exchange(
-          target,
-          allowed,
-          request,
-          time,
-          response -> {
-            cookies.store(target, response);
-            return FetchedPage.read(target, response, maxSize, larger);
-          });
+          target, allowed, request, time, response -> FetchedPage.read(target, response, maxSize));
     } catch (IOException broken) {
       throw System.nanoTime() - cutAt >= 0 ? late(target) : failed(target, broken);
     } finally {
@@ -224,7 +177,8 @@ final class PageFetcher implements AutoCloseable {
           case SSLException tls -> "failed to agree on TLS: " + tls.getMessage();
           default ->
               "could not be read: "
-                  + PlainText.shorten(String.valueOf(broken.getMessage()), MAX_REASON_LENGTH);
+                  + WellFormedText.shortened(
+                      String.valueOf(broken.getMessage()), MAX_REASON_LENGTH);
         };
     return WorkFailedException.unreachable(target + " " + why);
   }

@@ -305,7 +305,7 @@ final class PolitenessPolicy {
       SimpleRobotRules parsed =
           parser.parseContent(
               page.address().toString(),
-              page.body().array(),
+              page.body().bytes(),
               page.header(HttpHeaders.CONTENT_TYPE),
               List.of(ROBOT));
       return new Rules(parsed, clock.instant().plus(RULES_LIFE));

@@ -1,6 +1,5 @@
 package io.grapevine.scraper.worker;
 
-import io.grapevine.scraper.page.html.HtmlContent;
 import io.grapevine.work.http.AllowedTarget;
 import java.time.Duration;
 import java.util.List;
@@ -11,15 +10,12 @@ import java.util.List;
  * @param allowedTargets targets that are fetched from although they are not public
  * @param maxBodySize the largest page in bytes, as sent and after decompression
  * @param fetchTimeout the timeout of the whole fetch: names, connections, redirects and bodies
- * @param browser the Chromium executable; empty to search the {@code PATH}
  */
 public record ScrapeConfig(
     List<AllowedTarget> allowedTargets,
     int maxBodySize,
     Duration fetchTimeout,
-    HtmlContent.Limits limits,
-    Politeness politeness,
-    String browser) {
+    Politeness politeness) {
 
   /**
    * How the scraper limits its load on sites.
@@ -37,9 +33,7 @@ public record ScrapeConfig(
           List.of(),
           5 << 20,
           Duration.ofSeconds(20),
-          new HtmlContent.Limits(200_000, 50_000, 500),
-          new Politeness("", Duration.ofSeconds(1), true),
-          "");
+          new Politeness("", Duration.ofSeconds(1), true));
 
   public ScrapeConfig {
     allowedTargets = List.copyOf(allowedTargets);

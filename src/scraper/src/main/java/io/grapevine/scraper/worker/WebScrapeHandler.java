@@ -4,25 +4,17 @@ import io.grapevine.job.Content;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.JsonText;
-import io.grapevine.job.selection.Attributes;
-import io.grapevine.job.selection.Readiness;
-import io.grapevine.job.selection.Requirements;
+import io.grapevine.job.data.WellFormedText;
 import io.grapevine.limits.HeapBudget;
-import io.grapevine.scraper.page.html.PlainText;
 import io.grapevine.work.PayloadInspector;
-import io.grapevine.work.ReadinessReporter;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.http.HttpUrl;
 import io.grapevine.work.http.NameResolver;
 import java.net.InetAddress;
-import java.nio.charset.UnsupportedCharsetException;
-import java.time.Duration;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
-import java.util.function.ToIntFunction;
 import javax.net.ssl.SSLContext;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -31,7 +23,7 @@ import tools.jackson.databind.node.ObjectNode;
  * 404 for example. If this worker cannot reach the site, or the site refuses it with 403, 429 or
  * 503, another worker tries.
  */
-public final class WebScrapeHandler implements ReadinessReporter, PayloadInspector, AutoCloseable {
+public final class WebScrapeHandler implements PayloadInspector, AutoCloseable {
 
   /** Most runs wait: for a site, or for their turn. */
   static final int CONCURRENCY = 16;
@@ -76,14 +68,15 @@ public final class WebScrapeHandler implements ReadinessReporter, PayloadInspect
             }
           },
           "maxBytes": {
-            "description": "Bytes of the page that are read; the rest is cut off. If absent 5 MiB, and up to 50 MiB of a sitemap or feed.",
+            "description": "Bytes of the page that are read; the rest is cut off. The default is 5 MiB.",
             "type": "integer",
             "minimum": 1,
             "maximum": 20971520
           },
           "render": {
-            "description": "Runs the scripts of the page first. Needs a worker with Chromium.",
-            "type": "boolean"
+            "description": "Rendering has been removed, so this can only be false.",
+            "const": false,
+            "errorMessage": {"const": "has been removed; to run the scripts of a page, use a browser in a work type of your own"}
           }
         }
       }
@@ -91,7 +84,7 @@ public final class WebScrapeHandler implements ReadinessReporter, PayloadInspect
 
   private final PageFetcher fetcher;
   private final ScrapeConfig config;
-  private final Readiness readiness;
+
   private final boolean isEnabled;
 
   /**
@@ -113,10 +106,6 @@ public final class WebScrapeHandler implements ReadinessReporter, PayloadInspect
     this.isEnabled = isEnabled;
     this.fetcher = new PageFetcher(config, resolver, tls, own);
     this.config = config;
-    this.readiness =
-        fetcher.renders()
-            ? new Readiness(Attributes.of(Map.of("browser", "chromium")))
-            : Readiness.READY;
   }
 
   @Override
@@ -126,7 +115,7 @@ public final class WebScrapeHandler implements ReadinessReporter, PayloadInspect
 
   @Override
   public String description() {
-    return "Fetches a web page and returns its title, text, headings, links, images and metadata.";
+    return "Fetches a web page and returns its status, title, text, links and metadata.";
   }
 
   @Override
@@ -142,11 +131,6 @@ public final class WebScrapeHandler implements ReadinessReporter, PayloadInspect
   @Override
   public int concurrency() {
     return CONCURRENCY;
-  }
-
-  @Override
-  public Readiness readiness(Requirements wanted) {
-    return readiness;
   }
 
   @Override
@@ -176,43 +160,22 @@ public final class WebScrapeHandler implements ReadinessReporter, PayloadInspect
   public WorkResult run(WorkContext job) throws InterruptedException {
     PageRequest request = job.payloadAs(PageRequest.class);
     job.progress(0, "fetching " + request.url());
-    PageRequest list = request.forLargestList(config);
-    try (HeapBudget.Reserved memory = reserve(request)) {
-      int maxList = list.maxSize(config);
-      ToIntFunction<FetchedPage> larger =
-          start -> request.wantsMoreOf(start, config) && memory.tryGrowTo(maxList) ? maxList : 0;
-      FetchedPage page = fetcher.fetch(request, larger, job);
-      if (!request.wantsMoreOf(page, config)) {
-        return result(request, page, job);
-      }
+    int maxSize = request.maxSize(config);
+    try (var _ = largeBodies.await(maxSize > config.maxBodySize() ? maxSize : 0)) {
+      return result(request, fetcher.fetch(request, job), job);
     }
-    // Others had the memory. A wait for it during the fetch would have used up its time.
-    try (var _ = reserve(list)) {
-      return result(request, fetcher.fetch(list, _ -> 0, job), job);
-    }
-  }
-
-  private HeapBudget.Reserved reserve(PageRequest request) throws InterruptedException {
-    int size = request.maxSize(config);
-    return largeBodies.await(size > config.maxBodySize() ? size : 0);
   }
 
   private WorkResult result(PageRequest request, FetchedPage page, WorkContext job)
       throws InterruptedException {
-    job.progress(80, "reading " + page.body().size() + " bytes");
+    long size = page.body().bytes().length;
+    job.progress(80, "reading " + size + " bytes");
     ObjectNode read;
-    Bytes body = page.body();
-    try (var _ = HeapBudget.PARSING.await(body.isLarge() ? TREE_FACTOR * body.size() : 0)) {
-      read = ScrapedPage.read(request.url(), page, config.limits());
-    } catch (UnsupportedCharsetException missing) {
-      throw WorkFailedException.unreachable(
-              ("The page has the encoding %s, which the Java of this worker lacks. Use a worker"
-                      + " that runs the jar on a Java with the module jdk.charsets.")
-                  .formatted(missing.getCharsetName()))
-          .after(Duration.ofDays(1));
+    try (var _ = HeapBudget.PARSING.await(size > Bytes.MAX_PIECE ? TREE_FACTOR * size : 0)) {
+      read = ScrapedPage.read(request.url(), page);
     }
     String seen = read.path("title").asString() + " " + read.path("text").asString();
-    fetcher.checkRefusal(page, PlainText.shorten(seen.strip(), MAX_SEEN_LENGTH));
+    fetcher.checkRefusal(page, WellFormedText.shortened(seen.strip(), MAX_SEEN_LENGTH));
     return WorkResult.json(read);
   }
 

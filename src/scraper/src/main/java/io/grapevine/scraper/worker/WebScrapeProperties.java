@@ -18,8 +18,6 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param interval shortest time between two pages that this machine fetches from one site; a site
  *     can ask for more in its robots.txt. 0 sets no limit
  * @param robots whether web-scrape obeys the robots.txt of each site
- * @param browser program of Chromium, for pages that need their scripts; searched in the PATH if
- *     absent
  */
 @ConfigurationProperties("grapevine.web-scrape")
 public record WebScrapeProperties(
@@ -28,16 +26,13 @@ public record WebScrapeProperties(
         @Matches(regexp = "[!-'*-~]{0,200}", message = "must be a URL or an e-mail address")
         String contact,
     @Bounds(min = 0, max = 300_000) @DefaultValue("1s") Duration interval,
-    @DefaultValue("true") boolean robots,
-    @DefaultValue("") String browser) {
+    @DefaultValue("true") boolean robots) {
   public ScrapeConfig toConfig() {
     ScrapeConfig usual = ScrapeConfig.DEFAULT;
     return new ScrapeConfig(
         allowedNetworks,
         usual.maxBodySize(),
         usual.fetchTimeout(),
-        usual.limits(),
-        new ScrapeConfig.Politeness(contact, interval, robots),
-        browser);
+        new ScrapeConfig.Politeness(contact, interval, robots));
   }
 }

@@ -70,7 +70,7 @@ class PageFetcherTlsTest {
   }
 
   private static FetchedPage fetch(PageFetcher fetcher, String url) throws Exception {
-    return fetcher.fetch(new PageRequest(url, null, null, null), _ -> 0, TestContext.of("{}"));
+    return fetcher.fetch(new PageRequest(url, null, null), TestContext.of("{}"));
   }
 
   @Test
@@ -94,7 +94,7 @@ class PageFetcherTlsTest {
         PageFetcher trusting = new PageFetcher(config, everyName, tls, Set::of);
         PageFetcher usual = new PageFetcher(config, everyName, SSLContext.getDefault(), Set::of)) {
       String good = "https://good.example:" + server.port() + "/";
-      assertThat(fetch(trusting, good).body().size()).isEqualTo(2);
+      assertThat(fetch(trusting, good).body().bytes().length).isEqualTo(2);
       assertThatThrownBy(() -> fetch(trusting, good.replace("good", "evil")))
           .isInstanceOf(WorkFailedException.class)
           .hasMessageContaining("failed to agree on TLS");

@@ -6,17 +6,10 @@ import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.data.Bytes;
-import io.grapevine.scraper.page.DocumentKind;
-import io.grapevine.scraper.page.DocumentReader;
-import io.grapevine.scraper.page.html.HtmlContent;
-import io.grapevine.scraper.page.html.HtmlContent.Heading;
-import io.grapevine.scraper.page.html.Relation;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.http.HttpUrl;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.Charset;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -25,56 +18,37 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 class ScrapedPageTest {
   private static final String URL = "http://h.example/a/b";
 
-  private final HtmlContent.Limits limits = ScrapeConfig.DEFAULT.limits();
-
   /** The result as a client reads it. */
   private record Result(
-      String url,
       String finalUrl,
-      int statusCode,
-      String contentType,
-      DocumentKind kind,
       long byteCount,
       boolean truncated,
       String title,
       String language,
       String description,
-      List<String> authors,
-      String published,
-      Map<String, List<String>> metadata,
-      List<HtmlContent.Heading> headings,
+      List<Heading> headings,
       String text,
-      String markdown,
       List<String> links,
       List<String> images,
-      List<Relation> relations,
-      List<JsonNode> structuredData,
-      boolean needsScripts) {}
+      Map<String, List<String>> metadata) {}
 
-  private static Result result(FetchedPage page, HtmlContent.Limits limits) throws Exception {
-    return JsonMapper.shared().treeToValue(ScrapedPage.read(URL, page, limits), Result.class);
-  }
+  private record Heading(int level, String text) {}
 
-  private Result read(String contentType, byte[] body) throws Exception {
-    return read(limits, contentType, body);
-  }
-
-  private static Result read(HtmlContent.Limits limits, String contentType, byte[] body)
-      throws Exception {
-    return result(page(Map.of("Content-Type", contentType), body), limits);
-  }
-
-  private static FetchedPage page(Map<String, String> headers, byte[] body) {
-    Map<String, List<String>> values = new HashMap<>();
-    headers.forEach((name, value) -> values.put(name, List.of(value)));
-    return new FetchedPage(HttpUrl.parse(URL), 200, values, Bytes.wrap(body), false);
+  private static Result read(String contentType, byte[] body) {
+    var page =
+        new FetchedPage(
+            HttpUrl.parse(URL),
+            200,
+            Map.of("Content-Type", List.of(contentType)),
+            new Body(body, false));
+    return JsonMapper.shared().treeToValue(ScrapedPage.read(URL, page), Result.class);
   }
 
   private Result html(String html) throws Exception {
@@ -91,43 +65,36 @@ class ScrapedPageTest {
   }
 
   @Test
-  void pageContentIsExtracted() throws Exception {
+  void pageHasItsTitleTextLinksAndMetadata() throws Exception {
     Result page =
         html(
             """
-            <!doctype html><html lang="en-GB"><head>
-              <title> A  page </title>
-              <meta name="Description" content=" What it is ">
-              <meta property="og:title" content="Shared">
-              <meta name="empty" content="">
-              <script>var hidden = 1;</script>
-            </head><body>
-              <header>Site name</header><nav><a href="/home">Home</a></nav>
-              <main><h1>One  <em>big</em></h1><p>First<br>line</p>
-                <div hidden>secret</div>
-                <ul><li>a</li><li>b</li></ul>
-                <table><tr><td>x</td><td>y</td></tr></table>
-                <h3>Sub</h3><a href="c?q=1#part">c</a> <a href="c?q=1#part">again</a>
-                <a href="#top">top</a> <a href="mailto:a@b">mail</a> <a href="javascript:x()">js</a>
-                <a href="//other.example/ä b">far</a>
-                <img src="i.png"><img src="data:image/png;base64,AA"><img src="i.png">
-              </main><footer>Imprint</footer>
-            </body></html>
+            <html lang="en"><title> A  page </title><meta name="Description" content=" What it is ">
+            <meta property="og:image" content="1.png"><meta property="og:image" content="2.png">
+            <script>var hidden = 1;</script><h1>One <em>big</em></h1>
+            <a href="c?q=1">c</a> <a href="c?q=1">again</a> <a href="mailto:a@b">mail</a>
             """);
+
     assertThat(page.title()).isEqualTo("A page");
-    assertThat(page.language()).isEqualTo("en-GB");
+    assertThat(page.language()).isEqualTo("en");
     assertThat(page.description()).isEqualTo("What it is");
+    assertThat(page.headings()).containsExactly(new Heading(1, "One big"));
+    assertThat(page.text()).isEqualTo("One big c again mail");
+    assertThat(page.links()).containsExactly("http://h.example/a/c?q=1");
     assertThat(page.metadata())
-        .containsEntry("description", List.of("What it is"))
-        .containsEntry("og:title", List.of("Shared"))
-        .containsEntry("empty", List.of(""));
-    assertThat(page.headings()).containsExactly(new Heading(1, "One big"), new Heading(3, "Sub"));
-    assertThat(page.text())
-        .isEqualTo("One big\nFirst\nline\na\nb\nx\ty\nSub\nc again top mail js far");
-    assertThat(page.links())
-        .containsExactly(
-            "http://h.example/home", "http://h.example/a/c?q=1#part", "http://other.example/ä%20b");
-    assertThat(page.images()).containsExactly("http://h.example/a/i.png");
+        .isEqualTo(
+            Map.of("description", List.of("What it is"), "og:image", List.of("1.png", "2.png")));
+    assertThat(page.truncated()).isFalse();
+  }
+
+  @Test
+  void pageThatExceedsALimitIsTruncated() throws Exception {
+    String longBase = "<base href='/%s/'>".formatted("x".repeat(ScrapedPage.MAX_LINKS_LENGTH / 10));
+
+    assertThat(html("x".repeat(ScrapedPage.MAX_TEXT_LENGTH + 1)).truncated()).isTrue();
+    assertThat(html(longBase + "<a href=a></a>".repeat(11)).truncated()).isTrue();
+    assertThat(html("<meta name=a content=b>".repeat(ScrapedPage.MAX_ELEMENTS + 1)).truncated())
+        .isTrue();
   }
 
   @Test
@@ -159,6 +126,26 @@ class ScrapedPageTest {
     assertThat(read("text/html", old).title()).isEqualTo("Привет");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "iso-8859-1, windows-1252, “5 €”",
+    "us-ascii, windows-1252, “5 €”",
+    "gb2312, GBK, 朱镕基",
+    "euc-kr, x-windows-949, 똠방각하",
+    "utf-16, UTF-8, Größe"
+  })
+  void charsetLabelIsReadAsBrowsersReadIt(String label, Charset actual, String title) {
+    byte[] body = "<meta charset=%s><title>%s</title>".formatted(label, title).getBytes(actual);
+
+    assertThat(read("text/html", body).title()).isEqualTo(title);
+  }
+
+  @Test
+  void bodyWithoutATypeHasNoTextUnlessItIsHtml() {
+    assertThat(read("", "%PDF-1.7 stream".getBytes(UTF_8)).text()).isEmpty();
+    assertThat(read("", " <p>text".getBytes(UTF_8)).text()).isEqualTo("text");
+  }
+
   @Test
   void byteOrderMarkWins() throws Exception {
     String text = "<title>Größe ☃</title>";
@@ -180,37 +167,12 @@ class ScrapedPageTest {
 
   @Test
   void plainTextIsKept() throws Exception {
-    Result page = read("text/plain", "\uFEFFone\n  <b>two</b>\n".getBytes(UTF_8));
+    Result page = read("text/plain", "one\n  <b>two</b>".getBytes(UTF_8));
     assertThat(page.text()).isEqualTo("one\n  <b>two</b>");
     assertThat(page.title()).isEmpty();
     assertThat(page.links()).isEmpty();
     assertThat(read("text/plain; charset=iso-8859-1", "ß".getBytes(ISO_8859_1)).text())
         .isEqualTo("ß");
-  }
-
-  @Test
-  void languageOfTheHeaderIsTheFallback() throws Exception {
-    FetchedPage page =
-        page(Map.of("content-type", "text/html", "content-language", "de"), new byte[0]);
-    assertThat(result(page, limits).language()).isEqualTo("de");
-    assertThat(html("<html xml:lang=fr>").language()).isEqualTo("fr");
-    assertThat(html("<meta http-equiv=Content-Language content=it>").language()).isEqualTo("it");
-  }
-
-  @Test
-  void collectedPartsAreLimited() throws Exception {
-    HtmlContent.Limits narrow = new HtmlContent.Limits(5, 2, 1);
-    byte[] two = "<p>12345</p><a href=1>x</a><a href=2>x</a><img src=1>".getBytes(UTF_8);
-    assertThat(read(narrow, "text/html", two).text()).isEqualTo("12345");
-    assertThat(read(narrow, "text/html", two).links()).hasSize(2);
-    assertThat(read(narrow, "text/html", two).images()).hasSize(1);
-    byte[] more =
-        "<p>123\uD83D\uDE00\uD83D\uDE00</p><a href=1>x</a><a href=2>x</a><a href=3>x</a><img src=1><img src=2>"
-            .getBytes(UTF_8);
-    assertThat(read(narrow, "text/html", more).text()).isEqualTo("123\uD83D\uDE00");
-    assertThat(read(narrow, "text/html", more).links()).hasSize(2);
-    assertThat(read(narrow, "text/html", more).images()).hasSize(1);
-    assertThat(read(narrow, "text/plain", "1234567".getBytes(UTF_8)).text()).isEqualTo("12345");
   }
 
   @Test
@@ -256,15 +218,15 @@ class ScrapedPageTest {
   @Tag("nightly")
   void deeplyNestedPageIsRead(String unit) throws Exception {
     int tags = (int) unit.chars().filter(character -> character == '<').count();
-    Result page = html(unit.repeat(DocumentReader.MAX_TAGS / tags) + "end");
-    assertThat(page.byteCount()).isGreaterThan(DocumentReader.MAX_TAGS);
+    Result page = html(unit.repeat(ScrapedPage.MAX_TAGS / tags) + "end");
+    assertThat(page.byteCount()).isGreaterThan(ScrapedPage.MAX_TAGS);
   }
 
   @Test
   @Tag("nightly")
   void pageWithTooManyTagsIsCut() throws Exception {
-    assertThat(html("<p>".repeat(DocumentReader.MAX_TAGS) + "x").truncated()).isFalse();
-    Result page = html("first" + "<p>".repeat(DocumentReader.MAX_TAGS + 1) + "last");
+    assertThat(html("<p>".repeat(ScrapedPage.MAX_TAGS) + "x").truncated()).isFalse();
+    Result page = html("first" + "<p>".repeat(ScrapedPage.MAX_TAGS + 1) + "last");
     assertThat(page.truncated()).isTrue();
     assertThat(page.text()).isEqualTo("first");
   }

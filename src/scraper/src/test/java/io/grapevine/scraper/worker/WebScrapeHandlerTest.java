@@ -42,28 +42,20 @@ class WebScrapeHandlerTest extends ScrapeFixture {
             "finalUrl",
             "statusCode",
             "contentType",
-            "kind",
             "byteCount",
             "truncated",
             "title",
             "language",
             "description",
-            "authors",
-            "published",
+            "text",
             "metadata",
             "headings",
-            "text",
-            "markdown",
             "links",
-            "images",
-            "relations",
-            "structuredData",
-            "needsScripts");
+            "images");
     assertThat(page.path("url").asString()).isEqualTo(server.url("/p#x"));
     assertThat(page.path("finalUrl").asString()).isEqualTo(server.url("/p"));
     assertThat(page.path("byteCount").asInt()).isEqualTo(21);
-    assertThat(page.path("headings")).hasToString("[{\"level\":1,\"text\":\"Hi\"}]");
-    assertThat(page.path("text").asString()).isEqualTo("Hi\nyou");
+    assertThat(page.path("text").asString()).isEqualTo("Hi you");
     assertThat(server.requests())
         .singleElement()
         .satisfies(
@@ -88,17 +80,17 @@ class WebScrapeHandlerTest extends ScrapeFixture {
         serverOf("404 Not Found\r\nContent-Type: application/json", "{\"a\": 1}".getBytes(UTF_8));
     JsonNode page = scrape(handler(), server.url("/"));
     assertThat(page.path("statusCode").asInt()).isEqualTo(404);
-    assertThat(page.path("json")).hasToString("{\"a\":1}");
+    assertThat(page.path("text").asString()).isEqualTo("{\"a\": 1}");
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"application/zip", "image/png; a=b", "text/htmlx", "video/mp4"})
-  void documentWithoutTextHasItsTypeAndSize(String type) throws Exception {
+  @ValueSource(strings = {"application/zip", "image/png; a=b", "application/pdf", "video/mp4"})
+  void documentThatIsNotTextIsNotDownloaded(String type) throws Exception {
     RawServer server = serverOf("200 OK\r\nContent-Type: " + type, new byte[10]);
     JsonNode page = scrape(handler(), server.url("/"));
-    assertThat(page.path("kind").asString()).isEqualTo("OTHER");
+
     assertThat(page.path("contentType").asString()).isEqualTo(type);
-    assertThat(page.path("byteCount").asInt()).isEqualTo(10);
+    assertThat(page.path("byteCount").asInt()).isZero();
     assertThat(page.path("text").asString()).isEmpty();
   }
 
@@ -272,6 +264,7 @@ class WebScrapeHandlerTest extends ScrapeFixture {
         "null",
         "\"http://example.com/\"",
         "{\"url\": 7}",
+        "{\"url\": \"http://h/\", \"render\": true}",
         "{\"url\": \"\"}",
         "{\"url\": \"ftp://h/\"}",
         "{\"url\": \"http://\"}",

@@ -76,6 +76,10 @@ public final class SettingsCheck implements BindHandler {
               "false",
               "Forward the port on your router, and set grapevine.network.announce."),
           new Removed(
+              "grapevine.web-scrape.browser",
+              "",
+              "web-scrape no longer renders pages. Use a browser in a work type of your own."),
+          new Removed(
               "grapevine.work-type-jars",
               "",
               "Declare each WorkHandler as a bean of an application with the starter. See"

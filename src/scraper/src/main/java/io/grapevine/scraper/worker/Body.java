@@ -1,0 +1,67 @@
+package io.grapevine.scraper.worker;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.zip.GZIPInputStream;
+
+/**
+ * The bytes of a page, up to a limit.
+ *
+ * @param bytes the content, which must not be changed
+ * @param truncated whether the stream broke, or was longer than the limit
+ */
+@SuppressWarnings("ArrayRecordComponent") // Bodies are never compared.
+record Body(byte[] bytes, boolean truncated) {
+  static final Body EMPTY = new Body(new byte[0], false);
+
+  /** The JDK recurses for each empty member of a gzip stream, so many would overflow the stack. */
+  private static final int MAX_EMPTY_GZIP_MEMBERS = 100;
+
+  /**
+   * Reads a stream until it ends, breaks or reaches the limit.
+   *
+   * @throws IOException if the stream breaks before its first byte
+   */
+  static Body read(InputStream in, int maxSize) throws IOException {
+    var kept = new ByteArrayOutputStream();
+    byte[] buffer = new byte[16 << 10];
+    try {
+      for (int count; (count = in.read(buffer)) >= 0; ) {
+        int fitting = Math.min(count, maxSize - kept.size());
+        kept.write(buffer, 0, fitting);
+        if (fitting < count) {
+          return new Body(kept.toByteArray(), true);
+        }
+      }
+      return new Body(kept.toByteArray(), false);
+    } catch (IOException broken) {
+      if (kept.size() == 0) {
+        throw broken;
+      }
+      return new Body(kept.toByteArray(), true);
+    }
+  }
+
+  /** Decompresses gzip (RFC 1952), with the same rules as {@link #read}. */
+  Body gunzip(int maxSize) throws IOException {
+    try (InputStream in =
+        new GZIPInputStream(new ByteArrayInputStream(bytes)) {
+          private int depth;
+
+          @Override
+          public int read(byte[] target, int offset, int length) throws IOException {
+            if (++depth > MAX_EMPTY_GZIP_MEMBERS) {
+              throw new IOException("the body has too many empty gzip members");
+            }
+            int count = super.read(target, offset, length);
+            depth--;
+            return count;
+          }
+        }) {
+      Body plain = read(in, maxSize);
+      return new Body(plain.bytes, plain.truncated || truncated);
+    }
+  }
+}
