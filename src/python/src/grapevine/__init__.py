@@ -6,12 +6,12 @@ Mark functions with `task`, serve them with `grapevine work`, and submit jobs wi
 
 from grapevine import testing
 from grapevine._async_client import AsyncClient, AsyncJob
-from grapevine._children import Child, fan_out
+from grapevine._children import Child
 from grapevine._client import Client, Job
 from grapevine._errors import BadInput, GrapevineError, JobFailed
 from grapevine._option_types import Options
 from grapevine._running import around_job, job
-from grapevine._tasks import Task, task
+from grapevine._tasks import Task, fan_out, task
 
 __all__ = [
     "AsyncClient",

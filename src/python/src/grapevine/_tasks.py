@@ -8,14 +8,15 @@ import functools
 import inspect
 import os
 import re
-from collections.abc import Callable, Coroutine
-from typing import TYPE_CHECKING, Any, Generic, ParamSpec, Protocol, TypeVar, cast, overload
+from collections.abc import Callable, Coroutine, Iterable
+from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, Protocol, TypeVar, cast, overload
 
 from grapevine._async_client import AsyncClient, AsyncJob
-from grapevine._children import Child, awaited
+from grapevine._children import Child, awaited, call_here, list_of
 from grapevine._client import Client, Job
+from grapevine._forms import Body
 from grapevine._option_types import Options
-from grapevine._options import combined
+from grapevine._options import as_members, combined
 from grapevine._running import hooks, job
 from grapevine._signature import Signature
 from grapevine._transport import complete
@@ -26,7 +27,11 @@ if TYPE_CHECKING:
 P = ParamSpec("P")
 R = TypeVar("R")
 Returned = TypeVar("Returned")
+T = TypeVar("T")
+S = TypeVar("S")
 
+_OWN = {"timeout", "attempt_timeout", "delay", "max_attempts", "backoff", "delivery", "requirements"}
+_INHERITED = {"priority", "labels"}
 declared: dict[str, Task[..., Any, Any]] = {}
 
 
@@ -71,7 +76,8 @@ class Task(Generic[P, Returned, R]):
 
     def job(self, /, *args: P.args, **kwargs: P.kwargs) -> Child[R]:
         """Prepares a call as a child for `fan_out`. Its files must not change before the parent returns."""
-        return Child(self, self._signature().payload(*args, **kwargs))
+        payload = self._signature().payload(*args, **kwargs)
+        return Child(_entry(self, payload), self._signature(), payload)
 
     def submit(self, /, *args: P.args, **kwargs: P.kwargs) -> Job[R]:
         """Submits a job. Raises TypeError or ValueError at once if the arguments cannot be sent."""
@@ -194,3 +200,67 @@ def _is_same(one: Callable[..., Any], other: Callable[..., Any]) -> bool:
     """A module may be imported twice, for example as a script and by its name."""
     files = {inspect.getfile(inspect.unwrap(it)) for it in (one, other)}
     return one.__name__ == other.__name__ and (one.__module__ == other.__module__ or len(files) == 1)
+
+
+@overload
+def fan_out(children: Iterable[Child[T]], /) -> list[T]: ...
+@overload
+def fan_out(
+    children: Iterable[Child[T]],
+    /,
+    then: Task[Concatenate[list[T], P], Any, S],
+    *args: P.args,
+    **kwargs: P.kwargs,
+) -> S: ...
+def fan_out(children: Iterable[Child[Any]], /, then: Any = None, *args: Any, **kwargs: Any) -> Any:
+    """Ends a task with up to 100 000 children. Return this value as it is; it stands for the job's result.
+
+    That result is the list of the children's results, in order. With `then`, it is the result of that task,
+    which gets the list as its first argument, followed by the further arguments. The children are made once
+    the task has returned, and its job waits for them without a slot. If one fails for good, so does the job.
+
+    The job also fails if it does not return this value, or if a child's file has changed since `Task.job`.
+    Children have the priority and labels of their parent. An option that they cannot have raises TypeError.
+
+    Outside a job, as in a direct call of the task, the children and `then` are called here, in order.
+    """
+    children = list(children)
+    if not all(isinstance(child, Child) for child in children):
+        raise TypeError("fan_out takes calls such as read_page.job(page), and no results or submitted jobs.")
+    if then is None and (args or kwargs):
+        raise TypeError("The further arguments of fan_out are for the task that `then` names.")
+
+    def check_files() -> None:
+        for child in children:
+            for version in child._versions:
+                version.check()
+
+    if not job._call:
+        check_files()
+        results = [call_here(child._call) for child in children]
+        return call_here(lambda: then(results, *args, **kwargs)) if then else results
+    entries = [child._entry for child in children]
+    if then:
+        arguments, results_in = then._signature().further_arguments(*args, **kwargs)
+        entries.append(_entry(then, arguments, last=True, results_in=results_in))
+    job._call.fan_outs.append((listed := list_of(entries), check_files))
+    return listed
+
+
+def _entry(task: Task[..., Any, Any], payload: Body, **members: Any) -> tuple[dict[str, Any], Body]:
+    given = {**task._options, "idempotency_key": task._key, "client": task._client}
+    for name, value in given.items():
+        if value is not None and name not in _OWN and not _is_inherited(name, value):
+            raise TypeError(
+                f"A child cannot have {name}, but only {', '.join(sorted(_OWN))}. It has the priority and the"
+                f" labels of its parent, so {task.name} may declare only those that the parent declares."
+            )
+    members |= {name: value for name, value in task._options.items() if name in _OWN}
+    return {"type": task.name, **as_members(members)}, payload.shareable()
+
+
+def _is_inherited(name: str, value: Any) -> bool:
+    if name not in _INHERITED or not job.id:
+        return name in _INHERITED  # A direct call has no parent to compare with.
+    own = declared[job.type]._options.get(name)
+    return bool(value.items() <= (own or {}).items() if name == "labels" else value == own)

@@ -134,8 +134,12 @@ class PackageArrows {
 
   /** The service is on its class path only while it is compiled. */
   @ArchTest
-  static final ArchRule dashboardSeesOnlyTheSettingsAndTheMachine =
-      only("dashboard", "starter.settings", "coordination.machine", "org.springframework");
+  static final ArchRule dashboardSeesOnlyTheSettingsAndFiles =
+      only("dashboard", "starter.settings", "files", "org.springframework");
+
+  @ArchTest
+  static final ArchRule filesSeeJobAndWorker =
+      only("files", "job", "worker", "libp2p.peer", SPRING_UTILITIES, "org.slf4j");
 
   @ArchTest static final ArchRule ledgerSeesJob = only("ledger", "job", "libp2p.peer");
 
@@ -222,7 +226,7 @@ class PackageArrows {
           "libp2p.multiformats");
 
   @ArchTest
-  static final ArchRule interfaceOfWorkTypesSeesJobAndTheMachine =
+  static final ArchRule interfaceOfWorkTypesSeesJobAndFiles =
       classes()
           .that()
           .resideInAPackage(WORK)
@@ -231,7 +235,7 @@ class PackageArrows {
           .resideInAnyPackage(
               WORK,
               named("job"),
-              named("coordination.machine"),
+              named("files"),
               named("libp2p.peer"),
               "java..",
               "tools.jackson..",
@@ -427,6 +431,7 @@ class PackageArrows {
       allowed.add(named("limits"));
       if (!CORES.contains(origin)) {
         allowed.add(named("os"));
+        allowed.add(named("files"));
       }
     }
     for (String other : others) {

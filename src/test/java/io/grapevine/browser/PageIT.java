@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;

@@ -3,7 +3,7 @@ package io.grapevine.browser;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.store.JobQuery;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.ReaderName;

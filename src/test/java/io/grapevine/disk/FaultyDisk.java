@@ -2,7 +2,7 @@ package io.grapevine.disk;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.grapevine.coordination.machine.Disk;
+import io.grapevine.files.Disk;
 import io.grapevine.testing.Programs;
 import java.io.BufferedReader;
 import java.io.IOException;

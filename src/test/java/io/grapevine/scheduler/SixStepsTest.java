@@ -16,7 +16,7 @@ import static io.grapevine.testing.JobSamples.job;
 import static io.grapevine.testing.JobSamples.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.coordination.store.EventCodec;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Failure;

@@ -3,7 +3,7 @@ package io.grapevine.scraper;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.JobTrees;
+import io.grapevine.coordination.tree.JobTrees;
 import io.grapevine.job.JobId;
 import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.Peer;

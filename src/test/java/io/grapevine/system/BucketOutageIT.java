@@ -6,12 +6,12 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.Child;
-import io.grapevine.coordination.ChildList;
-import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.queue.Queues;
+import io.grapevine.coordination.store.JobReader;
+import io.grapevine.coordination.tree.Child;
+import io.grapevine.coordination.tree.ChildList;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.FileEntry;

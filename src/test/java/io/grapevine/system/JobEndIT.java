@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.grapevine.coordination.machine.PrivateFiles;
+import io.grapevine.files.PrivateFiles;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.membership.Rights;

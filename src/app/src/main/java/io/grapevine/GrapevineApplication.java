@@ -1,7 +1,7 @@
 package io.grapevine;
 
 import io.grapevine.cli.GrapevineCommand;
-import io.grapevine.cli.Terminal;
+import io.grapevine.cli.common.Terminal;
 import io.grapevine.service.GrapevineService;
 
 /** The program {@code grapevine}: the command line in front of the service. */

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.JobReader;
+import io.grapevine.coordination.store.JobReader;
 import io.grapevine.job.AwardToken;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -13,7 +13,7 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.storage.jobs.JobStoreConfig;
+import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.jobs.JobStores;
 import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.sql.Database;

@@ -1,7 +1,10 @@
 package io.grapevine.cli;
 
-import static io.grapevine.cli.ListCommand.text;
+import static io.grapevine.cli.common.JobJson.text;
 
+import io.grapevine.cli.common.PeerClient;
+import io.grapevine.cli.common.PeerCommand;
+import io.grapevine.cli.common.Terminal;
 import io.grapevine.job.JobId;
 import java.io.IOException;
 import java.util.ArrayList;

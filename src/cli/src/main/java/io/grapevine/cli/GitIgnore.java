@@ -1,6 +1,7 @@
 package io.grapevine.cli;
 
-import io.grapevine.coordination.machine.PrivateFiles;
+import io.grapevine.cli.common.Settings;
+import io.grapevine.files.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

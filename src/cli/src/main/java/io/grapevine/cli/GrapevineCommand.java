@@ -1,5 +1,9 @@
 package io.grapevine.cli;
 
+import io.grapevine.cli.common.PeerClient;
+import io.grapevine.cli.common.Settings;
+import io.grapevine.cli.common.Terminal;
+import io.grapevine.cli.map.MapCommand;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Version;
 import io.grapevine.job.WorkType;

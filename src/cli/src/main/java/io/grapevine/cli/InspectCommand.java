@@ -1,11 +1,13 @@
 package io.grapevine.cli;
 
-import static io.grapevine.cli.ListCommand.text;
+import static io.grapevine.cli.common.JobJson.text;
 
+import io.grapevine.cli.common.JobJson;
+import io.grapevine.cli.common.PeerClient;
+import io.grapevine.cli.common.PeerCommand;
+import io.grapevine.cli.common.Terminal;
 import io.grapevine.job.JobId;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -36,21 +38,6 @@ abstract class InspectCommand extends PeerCommand {
             .stringValueOpt()
             .map(" with code version "::concat)
             .orElse("");
-  }
-
-  /** A warning for each type of which a parent's children ran more than one version. */
-  static List<String> differingVersions(JsonNode job) {
-    List<String> warnings = new ArrayList<>();
-    for (var type : job.at("/children/codeVersions").properties()) {
-      List<String> counts = new ArrayList<>();
-      type.getValue().forEachEntry((version, count) -> counts.add(count + " with " + version));
-      if (counts.size() > 1) {
-        warnings.add(
-            "The children of the type %s ran with different code versions: %s."
-                .formatted(type.getKey(), String.join(", ", counts)));
-      }
-    }
-    return warnings;
   }
 
   @Command(name = "show", description = "Show a job with its attempts and their errors.")
@@ -93,7 +80,7 @@ abstract class InspectCommand extends PeerCommand {
                     text(children, "running")));
         field("", "To list them: grapevine jobs --parent " + text(job, "id"));
         field("Last step", text(children, "lastStep"));
-        differingVersions(job).forEach(warning -> field("Warning", warning));
+        JobJson.differingVersions(job).forEach(warning -> field("Warning", warning));
       }
       job.path("labels")
           .forEachEntry((name, value) -> field("Label", name + "=" + value.asString("")));

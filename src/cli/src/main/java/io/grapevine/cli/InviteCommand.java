@@ -1,5 +1,8 @@
 package io.grapevine.cli;
 
+import io.grapevine.cli.common.PeerClient;
+import io.grapevine.cli.common.PeerCommand;
+import io.grapevine.cli.common.Terminal;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.resources.AddressScope;
 import io.grapevine.membership.Invitation;

@@ -1,6 +1,6 @@
 package io.grapevine.cli;
 
-import static io.grapevine.cli.PeerClient.parameter;
+import static io.grapevine.cli.common.PeerClient.parameter;
 
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;

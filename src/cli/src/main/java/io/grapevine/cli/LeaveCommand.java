@@ -1,5 +1,7 @@
 package io.grapevine.cli;
 
+import io.grapevine.cli.common.PeerClient;
+import io.grapevine.cli.common.Terminal;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

@@ -1,5 +1,8 @@
 package io.grapevine.cli;
 
+import io.grapevine.cli.common.PeerClient;
+import io.grapevine.cli.common.PeerCommand;
+import io.grapevine.cli.common.Terminal;
 import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.ExitCode;
@@ -35,10 +38,5 @@ abstract class ListCommand extends PeerCommand {
       printWarnings(items);
     }
     return ExitCode.OK;
-  }
-
-  /** A member as text; empty if it is null or missing. */
-  static String text(JsonNode item, String name) {
-    return item.path(name).asString("");
   }
 }

@@ -1,5 +1,7 @@
 package io.grapevine.cli;
 
+import io.grapevine.cli.common.PeerClient;
+import io.grapevine.cli.common.Terminal;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
 import java.net.http.HttpRequest;

@@ -1,5 +1,8 @@
 package io.grapevine.cli;
 
+import io.grapevine.cli.common.PeerClient;
+import io.grapevine.cli.common.PeerCommand;
+import io.grapevine.cli.common.Terminal;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;

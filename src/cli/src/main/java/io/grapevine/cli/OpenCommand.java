@@ -2,7 +2,9 @@ package io.grapevine.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.machine.PrivateFiles;
+import io.grapevine.cli.common.PeerClient;
+import io.grapevine.cli.common.Terminal;
+import io.grapevine.files.PrivateFiles;
 import io.grapevine.libp2p.identity.SecretFile;
 import io.grapevine.os.OperatingSystem;
 import java.io.IOException;

@@ -1,6 +1,9 @@
 package io.grapevine.cli;
 
-import io.grapevine.coordination.MachinePause;
+import io.grapevine.cli.common.PeerClient;
+import io.grapevine.cli.common.PeerCommand;
+import io.grapevine.cli.common.Terminal;
+import io.grapevine.coordination.machine.MachinePause;
 import java.io.IOException;
 import java.time.Duration;
 import picocli.CommandLine.ArgGroup;

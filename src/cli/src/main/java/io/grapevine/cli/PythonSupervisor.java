@@ -3,6 +3,7 @@ package io.grapevine.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.grapevine.cli.common.Terminal;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobOptionsBuilder;

@@ -1,8 +1,12 @@
 package io.grapevine.cli;
 
-import static io.grapevine.cli.ListCommand.text;
+import static io.grapevine.cli.common.JobJson.text;
 
-import io.grapevine.coordination.machine.FileLayout;
+import io.grapevine.cli.common.Download;
+import io.grapevine.cli.common.JobJson;
+import io.grapevine.cli.common.PeerClient;
+import io.grapevine.cli.common.ProgressBar;
+import io.grapevine.cli.common.Terminal;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.JobId;
@@ -15,12 +19,9 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ExitCode;
@@ -29,9 +30,6 @@ import tools.jackson.databind.JsonNode;
 
 /** Writes the result of a job to stdout or into a folder, for {@code result} and {@code submit}. */
 final class ResultOutput {
-  /** The folder for a group of files of which a name is taken. */
-  static final String SUBFOLDER = "files";
-
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
   private final Terminal terminal;
@@ -55,7 +53,7 @@ final class ResultOutput {
     String path = "/jobs/" + id;
     JsonNode job = peer.call("GET", path);
     JsonNode result = job.path("result");
-    InspectCommand.differingVersions(job).forEach(terminal::note);
+    JobJson.differingVersions(job).forEach(terminal::note);
     if (job.hasNonNull("failure")) {
       explainFailure(job);
       return ExitCode.SOFTWARE;
@@ -65,7 +63,7 @@ final class ResultOutput {
       if (result.has("files")) {
         terminal.note("To save the result's files: grapevine result %s --save DIR".formatted(id));
       }
-    } else if (!hasFilesWithin(result)) {
+    } else if (!JobJson.hasFilesWithin(result)) {
       boolean isJson = text(result, "mediaType").startsWith(Content.JSON);
       String name =
           result
@@ -77,43 +75,18 @@ final class ResultOutput {
       // The job itself lists only the first hundred files.
       JsonNode listing =
           peer.call(path + "/result", it -> it.setHeader("Accept", PeerClient.LISTED_FILES));
-      for (List<JsonNode> group : groupsOf(listing.path("files"))) {
+      for (List<JsonNode> group : JobJson.groupsOf(listing.path("files"))) {
         Path place = folderFor(group, folder);
         for (JsonNode file : group) {
-          save(path + "/files/" + new Digest(text(file, "digest")), place, nameOf(file), file);
+          save(
+              path + "/files/" + new Digest(text(file, "digest")),
+              place,
+              JobJson.nameOf(file),
+              file);
         }
       }
     }
     return ExitCode.OK;
-  }
-
-  /**
-   * Divides the files of a result as {@link FileLayout} does, so a name that is taken begins a
-   * further group. The files of a group may name each other, as a playlist names its segments. So
-   * only one that is alone in its group may be renamed.
-   */
-  static List<List<JsonNode>> groupsOf(JsonNode files) {
-    List<List<JsonNode>> groups = new ArrayList<>();
-    Set<String> taken = new HashSet<>();
-    for (JsonNode file : files) {
-      String name = FileLayout.folded(nameOf(file));
-      if (groups.isEmpty() || taken.contains(name)) {
-        groups.add(new ArrayList<>());
-        taken.clear();
-      }
-      taken.add(name);
-      groups.getLast().add(file);
-    }
-    return groups;
-  }
-
-  /** Whether a result is a value with files in it, rather than one file or none. */
-  static boolean hasFilesWithin(JsonNode result) {
-    return !result.at("/files/0/place").asString("").isEmpty();
-  }
-
-  static String nameOf(JsonNode file) {
-    return FileEntry.baseName(text(file, "name"));
   }
 
   private Path folderFor(List<JsonNode> group, Path given) throws IOException {
@@ -122,8 +95,10 @@ final class ResultOutput {
         group.size() > 1
             && group.stream()
                 .anyMatch(
-                    it -> Files.exists(target.resolve(nameOf(it)), LinkOption.NOFOLLOW_LINKS));
-    return needsOwn ? given.resolve(reserve(target, SUBFOLDER, true).getFileName()) : given;
+                    it ->
+                        Files.exists(
+                            target.resolve(JobJson.nameOf(it)), LinkOption.NOFOLLOW_LINKS));
+    return needsOwn ? given.resolve(reserve(target, JobJson.SUBFOLDER, true).getFileName()) : given;
   }
 
   private void explainFailure(JsonNode job) {
@@ -183,15 +158,11 @@ final class ResultOutput {
       int number = lastNumbers.merge(target.resolve(name), 1, Integer::sum);
 
       try {
-        Path path = target.resolve(numbered(name, number));
+        Path path = target.resolve(JobJson.numbered(name, number));
         return isFolder ? Files.createDirectory(path) : Files.createFile(path);
       } catch (FileAlreadyExistsException _) {
         // The next number may be free.
       }
     }
-  }
-
-  static String numbered(String name, int number) {
-    return number == 1 ? name : name.replaceFirst("(?s)^.[^.]*", "$0-" + number);
   }
 }

@@ -1,5 +1,6 @@
 package io.grapevine.cli;
 
+import io.grapevine.cli.common.Terminal;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.StoreException;
 import java.util.List;

@@ -1,5 +1,9 @@
 package io.grapevine.cli;
 
+import io.grapevine.cli.common.Joining;
+import io.grapevine.cli.common.LocalPeer;
+import io.grapevine.cli.common.Settings;
+import io.grapevine.cli.common.Terminal;
 import io.grapevine.membership.Invitation;
 import io.grapevine.work.PythonTasks;
 import java.io.Closeable;

@@ -1,5 +1,10 @@
 package io.grapevine.cli;
 
+import io.grapevine.cli.common.PeerClient;
+import io.grapevine.cli.common.PeerCommand;
+import io.grapevine.cli.common.ProgressBar;
+import io.grapevine.cli.common.Terminal;
+import io.grapevine.cli.common.Upload;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;
 import java.io.IOException;

@@ -1,5 +1,9 @@
 package io.grapevine.cli;
 
+import static io.grapevine.cli.common.JobJson.text;
+
+import io.grapevine.cli.common.PeerClient;
+import io.grapevine.cli.common.Terminal;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -2,6 +2,7 @@ package io.grapevine.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.cli.common.Terminal;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;

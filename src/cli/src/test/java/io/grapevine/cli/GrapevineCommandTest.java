@@ -2,9 +2,9 @@ package io.grapevine.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.coordination.machine.AddressFile;
-import io.grapevine.coordination.machine.PrivateFiles;
+import io.grapevine.files.PrivateFiles;
 import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.identity.KeyFile;

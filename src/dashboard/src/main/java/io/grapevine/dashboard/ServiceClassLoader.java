@@ -1,6 +1,6 @@
 package io.grapevine.dashboard;
 
-import io.grapevine.coordination.machine.TemporaryFolders;
+import io.grapevine.files.TemporaryFolders;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URL;

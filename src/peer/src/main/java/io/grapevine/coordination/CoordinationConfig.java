@@ -1,5 +1,6 @@
 package io.grapevine.coordination;
 
+import io.grapevine.coordination.queue.StoreLimits;
 import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.scheduler.queue.JobQueueLimits;
 import java.time.Duration;

@@ -1,5 +1,6 @@
 package io.grapevine.coordination;
 
+import io.grapevine.coordination.directory.KnownPeer;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -48,7 +49,7 @@ public interface CoordinationService {
     return Optional.empty();
   }
 
-  /** See {@link JobStore#release}. */
+  /** See {@code JobStore.release}. */
   void release(JobId job);
 
   /** What a job waits for; empty if it has a worker, or is not an unfinished job of this peer. */
@@ -100,10 +101,10 @@ public interface CoordinationService {
   Optional<Job> await(JobId id, Duration limit) throws InterruptedException;
 
   /**
-   * Begins, changes or ends the {@link MachinePause} of this machine, and waits until that is
+   * Begins, changes or ends the {@code MachinePause} of this machine, and waits until that is
    * durable.
    *
-   * @param length the length of the pause from now, at most {@link MachinePause#MAX_LENGTH}; zero
+   * @param length the length of the pause from now, at most {@code MachinePause.MAX_LENGTH}; zero
    *     ends the pause
    * @return the number of jobs that ran here at that moment
    */

@@ -80,16 +80,16 @@ public record JobRequest(
   }
 
   /** The idempotency key as the store knows it, with a digest of the request. */
-  public Optional<JobStore.Key> key() {
+  public Optional<Key> key() {
     if (options.retryOf() != null) {
       // All clients share this key, so a job is retried only once. It cannot collide with a
       // client's own key, because those begin with a digit.
-      return Optional.of(new JobStore.Key("retry " + options.retryOf(), payload.fingerprint()));
+      return Optional.of(new Key("retry " + options.retryOf(), payload.fingerprint()));
     }
     return Optional.ofNullable(idempotencyKey)
         // The length prefix keeps different pairs of client and key from colliding.
         .map(value -> client.length() + " " + client + " " + value)
-        .map(own -> new JobStore.Key(own, fingerprint()));
+        .map(own -> new Key(own, fingerprint()));
   }
 
   /**
@@ -104,4 +104,13 @@ public record JobRequest(
         CANONICAL.writeValueAsBytes(
             List.of(type.name(), payload.mediaType(), payload.fingerprint().hex(), present)));
   }
+
+  /**
+   * The idempotency key of a request.
+   *
+   * @param value the client and its key, so that another client cannot get the job
+   * @param fingerprint the digest of everything else in the request, which differs if another
+   *     request has the same key
+   */
+  public record Key(String value, Digest fingerprint) {}
 }

@@ -46,14 +46,14 @@ public interface JobRunner extends AutoCloseable {
   }
 
   /**
-   * The remaining time of the owner's {@link MachinePause}, or zero if there is none. Never blocks.
+   * The remaining time of the owner's {@code MachinePause}, or zero if there is none. Never blocks.
    */
   default Duration pausedFor() {
     return Duration.ZERO;
   }
 
   /**
-   * Begins, changes or ends the owner's {@link MachinePause}, and waits until that is on the disk.
+   * Begins, changes or ends the owner's {@code MachinePause}, and waits until that is on the disk.
    * During a pause the runner is {@linkplain #offDuty off duty}, and gives its runs back.
    *
    * @param length the length of the pause; zero ends the pause

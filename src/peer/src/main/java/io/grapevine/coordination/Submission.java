@@ -1,5 +1,6 @@
 package io.grapevine.coordination;
 
+import io.grapevine.coordination.directory.PayloadError;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.grapevine.network;
 
-import io.grapevine.coordination.machine.BlobWriter;
-import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.files.BlobWriter;
+import io.grapevine.files.FileFolder;
 import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;

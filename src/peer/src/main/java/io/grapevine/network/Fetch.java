@@ -2,9 +2,9 @@ package io.grapevine.network;
 
 import static io.grapevine.network.wire.WireFields.require;
 
-import io.grapevine.coordination.machine.BlobWriter;
-import io.grapevine.coordination.machine.DiskFullException;
-import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.files.BlobWriter;
+import io.grapevine.files.DiskFullException;
+import io.grapevine.files.FileFolder;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.PackedContent;

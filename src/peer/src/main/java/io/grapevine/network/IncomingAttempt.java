@@ -1,7 +1,7 @@
 package io.grapevine.network;
 
-import io.grapevine.coordination.machine.DiskFullException;
-import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.files.DiskFullException;
+import io.grapevine.files.FileFolder;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;

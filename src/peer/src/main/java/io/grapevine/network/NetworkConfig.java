@@ -1,6 +1,6 @@
 package io.grapevine.network;
 
-import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.files.FileFolder;
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.Set;
 

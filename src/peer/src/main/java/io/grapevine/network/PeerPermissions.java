@@ -1,8 +1,8 @@
 package io.grapevine.network;
 
-import io.grapevine.coordination.Child;
-import io.grapevine.coordination.ChildList;
 import io.grapevine.coordination.loop.PeriodicTask;
+import io.grapevine.coordination.tree.Child;
+import io.grapevine.coordination.tree.ChildList;
 import io.grapevine.job.Content;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;

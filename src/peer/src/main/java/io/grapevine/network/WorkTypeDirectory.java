@@ -1,8 +1,8 @@
 package io.grapevine.network;
 
-import io.grapevine.coordination.KnownPeer;
-import io.grapevine.coordination.KnownWorkTypes;
-import io.grapevine.coordination.WorkTypeDescription;
+import io.grapevine.coordination.directory.KnownPeer;
+import io.grapevine.coordination.directory.KnownWorkTypes;
+import io.grapevine.coordination.directory.WorkTypeDescription;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.WellFormedText;
 import io.grapevine.libp2p.host.ProtocolBinding;

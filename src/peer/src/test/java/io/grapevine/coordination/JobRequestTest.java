@@ -69,7 +69,7 @@ class JobRequestTest {
     assertThatIllegalArgumentException().isThrownBy(JobOptions.builder().maxAttempts(0)::build);
   }
 
-  private static JobStore.Key key(JobOptions options, String client, String key) {
+  private static JobRequest.Key key(JobOptions options, String client, String key) {
     return new JobRequest(JobSamples.ECHO, JobSamples.content("x"), options, client, key)
         .key()
         .orElseThrow();

@@ -2,8 +2,8 @@ package io.grapevine.network;
 
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.store.InMemoryJobStore;
+import io.grapevine.coordination.store.JobStore;
 import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.libp2p.identity.KeyPair;
 import java.io.UncheckedIOException;

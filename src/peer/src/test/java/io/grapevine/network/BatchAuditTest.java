@@ -4,7 +4,7 @@ import static io.grapevine.storage.jobs.JobStores.storageOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.Queues.Earnings;
+import io.grapevine.coordination.queue.Queues.Earnings;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.tree.JobTrees;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;

@@ -2,8 +2,8 @@ package io.grapevine.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.JobQuery;
-import io.grapevine.coordination.JobTrees;
+import io.grapevine.coordination.store.JobQuery;
+import io.grapevine.coordination.tree.JobTrees;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;

@@ -2,8 +2,8 @@ package io.grapevine.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.machine.BlobWriter;
-import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.files.BlobWriter;
+import io.grapevine.files.FileFolder;
 import io.grapevine.job.data.Blob;
 import io.grapevine.network.Downloads.Wanted;
 import io.grapevine.testing.JobSamples;

@@ -9,7 +9,7 @@ import static io.grapevine.testing.JobSamples.readFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.machine.Sweeps;
+import io.grapevine.files.Sweeps;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;

@@ -5,8 +5,8 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.coordination.KnownPeer;
-import io.grapevine.coordination.WorkTypeDescription;
+import io.grapevine.coordination.directory.KnownPeer;
+import io.grapevine.coordination.directory.WorkTypeDescription;
 import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;

@@ -1,6 +1,6 @@
 package io.grapevine.network;
 
-import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.files.FileFolder;
 import io.grapevine.libp2p.discovery.Discovery;
 import io.grapevine.libp2p.discovery.DiscoveryConfig;
 import io.grapevine.libp2p.gossip.config.GossipConfig;

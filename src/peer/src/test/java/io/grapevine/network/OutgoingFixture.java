@@ -3,8 +3,8 @@ package io.grapevine.network;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.coordination.monitoring.JobTracing;
+import io.grapevine.files.FileFolder;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;

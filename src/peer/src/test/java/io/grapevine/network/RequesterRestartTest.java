@@ -10,7 +10,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.libp2p.identity.KeyPair;
-import io.grapevine.storage.jobs.JobStoreConfig;
+import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.jobs.JobStores;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;

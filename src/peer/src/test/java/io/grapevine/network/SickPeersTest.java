@@ -7,9 +7,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
-import io.grapevine.coordination.machine.DiskRoom;
-import io.grapevine.coordination.machine.FileFolder;
 import io.grapevine.coordination.store.InMemoryJobStore;
+import io.grapevine.files.DiskRoom;
+import io.grapevine.files.FileFolder;
 import io.grapevine.job.Contact;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;

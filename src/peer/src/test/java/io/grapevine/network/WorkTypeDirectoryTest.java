@@ -2,8 +2,8 @@ package io.grapevine.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.KnownPeer;
-import io.grapevine.coordination.WorkTypeDescription;
+import io.grapevine.coordination.directory.KnownPeer;
+import io.grapevine.coordination.directory.WorkTypeDescription;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.network.wire.WorkTypeAnswer;

@@ -7,14 +7,14 @@ import static io.grapevine.testing.JobSamples.readFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.ResultStore;
+import io.grapevine.coordination.store.ResultStore;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.data.Blob;
 import io.grapevine.libp2p.identity.KeyPair;
-import io.grapevine.storage.jobs.JobStoreConfig;
+import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.jobs.JobStores;
 import io.grapevine.storage.jobs.SqlResultStore;
 import io.grapevine.storage.sql.Database;

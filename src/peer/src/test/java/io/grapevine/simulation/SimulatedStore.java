@@ -1,7 +1,7 @@
 package io.grapevine.simulation;
 
-import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.store.InMemoryJobStore;
+import io.grapevine.coordination.store.JobStore;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.limits.Comparables;

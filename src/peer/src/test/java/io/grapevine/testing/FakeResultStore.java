@@ -1,6 +1,6 @@
 package io.grapevine.testing;
 
-import io.grapevine.coordination.ResultStore;
+import io.grapevine.coordination.store.ResultStore;
 import io.grapevine.job.Content;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.StoredResult;

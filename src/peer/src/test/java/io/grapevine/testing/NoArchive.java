@@ -1,6 +1,6 @@
 package io.grapevine.testing;
 
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.Map;
 import java.util.Optional;

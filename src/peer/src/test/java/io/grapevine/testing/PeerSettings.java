@@ -1,10 +1,10 @@
 package io.grapevine.testing;
 
 import io.grapevine.coordination.CoordinationConfig;
-import io.grapevine.coordination.StoreLimits;
-import io.grapevine.coordination.StoredQueue;
-import io.grapevine.coordination.machine.FileFolder;
-import io.grapevine.coordination.machine.TemporaryFolders;
+import io.grapevine.coordination.queue.StoreLimits;
+import io.grapevine.coordination.queue.StoredQueue;
+import io.grapevine.files.FileFolder;
+import io.grapevine.files.TemporaryFolders;
 import io.grapevine.job.selection.SelectionPolicy;
 import java.time.Duration;
 

@@ -1,6 +1,6 @@
 package io.grapevine.testing;
 
-import io.grapevine.coordination.JobFiles;
+import io.grapevine.coordination.store.JobFiles;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.data.Blob;

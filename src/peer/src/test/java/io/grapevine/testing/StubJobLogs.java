@@ -1,6 +1,6 @@
 package io.grapevine.testing;
 
-import io.grapevine.coordination.AttemptLogs;
+import io.grapevine.coordination.store.AttemptLogs;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.LogPiece;
 import java.util.Optional;

@@ -1,11 +1,11 @@
 package io.grapevine.testing;
 
-import io.grapevine.coordination.AttemptLogs;
-import io.grapevine.coordination.JobFiles;
-import io.grapevine.coordination.JobReader;
-import io.grapevine.coordination.JobTrees;
-import io.grapevine.coordination.SharedStore;
-import io.grapevine.coordination.StoredQueue;
+import io.grapevine.coordination.queue.StoredQueue;
+import io.grapevine.coordination.store.AttemptLogs;
+import io.grapevine.coordination.store.JobFiles;
+import io.grapevine.coordination.store.JobReader;
+import io.grapevine.coordination.store.SharedStore;
+import io.grapevine.coordination.tree.JobTrees;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;

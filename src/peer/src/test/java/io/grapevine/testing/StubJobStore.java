@@ -1,8 +1,8 @@
 package io.grapevine.testing;
 
-import io.grapevine.coordination.JobStore;
-import io.grapevine.coordination.Queues;
-import io.grapevine.coordination.machine.DiskRoom;
+import io.grapevine.coordination.queue.Queues;
+import io.grapevine.coordination.store.JobStore;
+import io.grapevine.files.DiskRoom;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;

@@ -1,6 +1,6 @@
 package io.grapevine.testing;
 
-import io.grapevine.coordination.StoredQueue;
+import io.grapevine.coordination.queue.StoredQueue;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;
 import java.util.Map;

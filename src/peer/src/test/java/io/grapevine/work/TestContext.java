@@ -1,7 +1,7 @@
 package io.grapevine.work;
 
-import io.grapevine.coordination.machine.FileFolder;
-import io.grapevine.coordination.machine.Workspace;
+import io.grapevine.files.FileFolder;
+import io.grapevine.files.Workspace;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.libp2p.peer.PeerId;

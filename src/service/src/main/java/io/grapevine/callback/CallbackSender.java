@@ -6,11 +6,11 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toSet;
 
 import io.grapevine.coordination.CallbackAdmission;
-import io.grapevine.coordination.CallbackStore;
-import io.grapevine.coordination.CallbackStore.Entry;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.loop.PeriodicTask;
+import io.grapevine.coordination.store.CallbackStore;
+import io.grapevine.coordination.store.CallbackStore.Entry;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.CallbackStatus.State;
 import io.grapevine.job.Job;

@@ -1,7 +1,7 @@
 package io.grapevine.rest;
 
-import io.grapevine.coordination.KnownWorkTypes;
-import io.grapevine.coordination.WorkTypeDescription;
+import io.grapevine.coordination.directory.KnownWorkTypes;
+import io.grapevine.coordination.directory.WorkTypeDescription;
 import io.grapevine.job.WorkType;
 import io.grapevine.limits.BoundedMap;
 import io.grapevine.rest.access.AccessLevel;

@@ -3,7 +3,7 @@ package io.grapevine.rest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.Caller;
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.job.Client;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Labels;

@@ -1,6 +1,6 @@
 package io.grapevine.rest;
 
-import io.grapevine.coordination.WorkTypeDescription;
+import io.grapevine.coordination.directory.WorkTypeDescription;
 import io.grapevine.job.Content;
 import io.grapevine.job.WorkType;
 import java.util.HashSet;

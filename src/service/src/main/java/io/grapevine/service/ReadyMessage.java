@@ -1,6 +1,6 @@
 package io.grapevine.service;
 
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.access.Tokens;
 import io.grapevine.starter.Peer;

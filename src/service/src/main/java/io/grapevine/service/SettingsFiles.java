@@ -1,6 +1,6 @@
 package io.grapevine.service;
 
-import io.grapevine.coordination.machine.PrivateFiles;
+import io.grapevine.files.PrivateFiles;
 import io.grapevine.starter.settings.StartupException;
 import java.io.File;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.grapevine.service;
 
-import io.grapevine.coordination.machine.UnsafeFileException;
+import io.grapevine.files.UnsafeFileException;
 import io.grapevine.libp2p.identity.KeyFileException;
 import io.grapevine.starter.settings.StartupException;
 import io.grapevine.storage.sql.StoreException;

@@ -1,7 +1,7 @@
 package io.grapevine.service;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.KnownPeer;
+import io.grapevine.coordination.directory.KnownPeer;
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;

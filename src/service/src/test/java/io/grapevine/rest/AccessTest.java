@@ -2,7 +2,7 @@ package io.grapevine.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.KnownPeer;
+import io.grapevine.coordination.directory.KnownPeer;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Quarantine;
 import io.grapevine.job.WorkType;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.annotation.JsonAnyGetter;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.grapevine.coordination.Queues;
+import io.grapevine.coordination.queue.Queues;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;

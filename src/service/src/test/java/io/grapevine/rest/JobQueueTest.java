@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
-import io.grapevine.coordination.Cron;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.PeerNames;
-import io.grapevine.coordination.Schedule;
-import io.grapevine.coordination.ScheduleService;
+import io.grapevine.coordination.directory.PeerNames;
+import io.grapevine.coordination.schedule.Cron;
+import io.grapevine.coordination.schedule.Schedule;
+import io.grapevine.coordination.schedule.ScheduleService;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;

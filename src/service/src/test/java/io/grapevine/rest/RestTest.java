@@ -3,11 +3,11 @@ package io.grapevine.rest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.PeerNames;
-import io.grapevine.coordination.Queues;
-import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.coordination.peer.Schedules;
+import io.grapevine.coordination.queue.Queues;
+import io.grapevine.files.FileFolder;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.rest.access.LoginStore;

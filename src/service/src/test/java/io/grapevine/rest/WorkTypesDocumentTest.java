@@ -2,7 +2,7 @@ package io.grapevine.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.WorkTypeDescription;
+import io.grapevine.coordination.directory.WorkTypeDescription;
 import io.grapevine.job.WorkType;
 import java.util.ArrayList;
 import java.util.List;

@@ -13,7 +13,7 @@ import io.grapevine.client.JobRejectedException;
 import io.grapevine.client.JobRejectedException.Reason;
 import io.grapevine.client.JobResult;
 import io.grapevine.client.JobStatus;
-import io.grapevine.coordination.machine.PrivateFiles;
+import io.grapevine.files.PrivateFiles;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.membership.Rights;

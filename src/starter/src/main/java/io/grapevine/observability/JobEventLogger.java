@@ -1,6 +1,6 @@
 package io.grapevine.observability;
 
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.job.Failure;
 import io.grapevine.job.JobEvent;

@@ -23,8 +23,8 @@ import static io.grapevine.observability.GrapevineMeter.WORKER_SKIPS;
 import static io.grapevine.observability.GrapevineMeter.tag;
 import static io.grapevine.observability.GrapevineMeter.tagsOf;
 
-import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.FailureCode;

@@ -14,9 +14,9 @@ import static io.grapevine.observability.GrapevineMeter.tag;
 import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.KnownPeer;
-import io.grapevine.coordination.Queues;
+import io.grapevine.coordination.directory.KnownPeer;
 import io.grapevine.coordination.loop.PeriodicTask;
+import io.grapevine.coordination.queue.Queues;
 import io.grapevine.job.Quarantine;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;

@@ -1,7 +1,6 @@
 package io.grapevine.starter;
 
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.job.Job;
@@ -32,7 +31,7 @@ final class DirectInsertion extends JobTransactions {
 
   @Override
   Submission submitInTransaction(JobRequest request) {
-    JobStore.Key key = request.key().orElse(null);
+    JobRequest.Key key = request.key().orElse(null);
     Added earlier = key == null ? null : ofTransaction(key).orElse(null);
     if (earlier != null && !Objects.equals(key, earlier.key())) {
       return new Submission.KeyConflict(earlier.entry().job());
@@ -48,7 +47,7 @@ final class DirectInsertion extends JobTransactions {
             (entry, _) -> new Submission.Accepted(insert(entry, key)));
   }
 
-  private Job insert(JobEvent.Submitted entry, JobStore.@Nullable Key key) {
+  private Job insert(JobEvent.Submitted entry, JobRequest.@Nullable Key key) {
     ConnectionCallback<Runnable> insertion = connection -> store.insertWith(connection, entry, key);
     try {
       add(new Added(entry, key, Objects.requireNonNull(sql.execute(insertion))));

@@ -3,7 +3,7 @@ package io.grapevine.starter;
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobInterceptor;
 import io.grapevine.client.TestJobs;
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.job.Client;
 import io.grapevine.starter.settings.JobProperties;
 import io.grapevine.starter.settings.NetworkProperties;

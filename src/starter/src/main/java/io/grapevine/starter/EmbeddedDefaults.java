@@ -1,7 +1,7 @@
 package io.grapevine.starter;
 
 import com.zaxxer.hikari.HikariDataSource;
-import io.grapevine.coordination.machine.PrivateFiles;
+import io.grapevine.files.PrivateFiles;
 import io.grapevine.starter.settings.StartupException;
 import io.grapevine.storage.jobs.StoreNetwork;
 import io.grapevine.storage.sql.Database;

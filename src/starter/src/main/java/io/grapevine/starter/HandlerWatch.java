@@ -1,9 +1,9 @@
 package io.grapevine.starter;
 
-import io.grapevine.coordination.Cron;
-import io.grapevine.coordination.Schedule;
-import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.loop.PeriodicTask;
+import io.grapevine.coordination.queue.StoredQueue;
+import io.grapevine.coordination.schedule.Cron;
+import io.grapevine.coordination.schedule.Schedule;
 import io.grapevine.job.WorkType;
 import io.grapevine.starter.settings.StartupException;
 import io.grapevine.storage.jobs.StoreNetwork;

@@ -3,7 +3,6 @@ package io.grapevine.starter;
 import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.job.JobEvent;
@@ -47,7 +46,7 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
    *
    * @param afterCommit a callback that tells the store of the job
    */
-  record Added(JobEvent.Submitted entry, JobStore.@Nullable Key key, Runnable afterCommit) {}
+  record Added(JobEvent.Submitted entry, JobRequest.@Nullable Key key, Runnable afterCommit) {}
 
   JobTransactions(DataSource dataSource, PeerCoordination peer) {
     this.dataSource = dataSource;
@@ -107,7 +106,7 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
   }
 
   /** The job of the caller's transaction that has this key. */
-  Optional<Added> ofTransaction(JobStore.Key key) {
+  Optional<Added> ofTransaction(JobRequest.Key key) {
     return Optional.ofNullable(transaction().byKey.get(key.value()));
   }
 

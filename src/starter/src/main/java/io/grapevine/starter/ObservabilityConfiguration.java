@@ -7,11 +7,11 @@ import static io.grapevine.observability.GrapevineMeter.STORE_WRITES_FAILED;
 import static io.grapevine.observability.GrapevineMeter.STORE_WRITES_WAITING;
 import static io.grapevine.observability.GrapevineMeter.WORKER_STUCK;
 
-import io.grapevine.coordination.PeerNames;
-import io.grapevine.coordination.StoredQueue;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.coordination.monitoring.JobTracing;
+import io.grapevine.coordination.queue.StoredQueue;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.network.NetworkObserver;

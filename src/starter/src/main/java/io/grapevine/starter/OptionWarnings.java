@@ -2,8 +2,8 @@ package io.grapevine.starter;
 
 import static java.util.Objects.requireNonNullElse;
 
-import io.grapevine.coordination.Cron;
-import io.grapevine.coordination.Queues;
+import io.grapevine.coordination.queue.Queues;
+import io.grapevine.coordination.schedule.Cron;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.WorkType;
 import io.grapevine.starter.settings.JobProperties;

@@ -2,7 +2,7 @@ package io.grapevine.starter;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.store.EventCodec;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
@@ -60,11 +60,11 @@ final class OutboxTable {
   private final String storeId;
 
   /** A job in the outbox, with its idempotency key. */
-  record Row(JobSpec job, JobStore.@Nullable Key key) {}
+  record Row(JobSpec job, JobRequest.@Nullable Key key) {}
 
   /** The column {@code job}, as JSON. */
   private record Stored(
-      int version, String submission, JobStore.@Nullable Key key, @Nullable Boolean packed) {}
+      int version, String submission, JobRequest.@Nullable Key key, @Nullable Boolean packed) {}
 
   /**
    * @param storeId the id of the store; only rows that name it are seen
@@ -125,7 +125,7 @@ final class OutboxTable {
     }
   }
 
-  void insert(JobEvent.Submitted entry, JobStore.@Nullable Key key) {
+  void insert(JobEvent.Submitted entry, JobRequest.@Nullable Key key) {
     String id = entry.job().toString();
     Content payload = entry.spec().payload();
     boolean hasFiles = !payload.files().isEmpty();
@@ -152,7 +152,7 @@ final class OutboxTable {
     return Digest.of((storeId + key).getBytes(UTF_8)).hex();
   }
 
-  Optional<Row> find(JobStore.Key key) {
+  Optional<Row> find(JobRequest.Key key) {
     return rows("job_key = :value", digest(key.value())).stream().findFirst();
   }
 

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.client.WorkException;
-import io.grapevine.coordination.machine.ForeignFile;
-import io.grapevine.coordination.machine.Workspace;
+import io.grapevine.files.ForeignFile;
+import io.grapevine.files.Workspace;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.FileList;

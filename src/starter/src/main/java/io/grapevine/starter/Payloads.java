@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import io.grapevine.coordination.FilePlaces;
+import io.grapevine.coordination.tree.FilePlaces;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.data.JsonText;

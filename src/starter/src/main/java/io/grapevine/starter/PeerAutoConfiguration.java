@@ -1,14 +1,14 @@
 package io.grapevine.starter;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JobReader;
-import io.grapevine.coordination.KnownWorkTypes;
-import io.grapevine.coordination.PeerNames;
-import io.grapevine.coordination.Queues;
-import io.grapevine.coordination.ScheduleGuard;
-import io.grapevine.coordination.ScheduleService;
-import io.grapevine.coordination.machine.FileFolder;
-import io.grapevine.coordination.machine.PrivateFiles;
+import io.grapevine.coordination.directory.KnownWorkTypes;
+import io.grapevine.coordination.directory.PeerNames;
+import io.grapevine.coordination.queue.Queues;
+import io.grapevine.coordination.schedule.ScheduleGuard;
+import io.grapevine.coordination.schedule.ScheduleService;
+import io.grapevine.coordination.store.JobReader;
+import io.grapevine.files.FileFolder;
+import io.grapevine.files.PrivateFiles;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.libp2p.identity.KeyFileException;

@@ -1,16 +1,16 @@
 package io.grapevine.starter;
 
 import io.grapevine.coordination.CallbackAdmission;
-import io.grapevine.coordination.MachinePause;
-import io.grapevine.coordination.PeerNames;
-import io.grapevine.coordination.WorkTypeDescription;
-import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.coordination.directory.PeerNames;
+import io.grapevine.coordination.directory.WorkTypeDescription;
 import io.grapevine.coordination.machine.LoadProbe;
 import io.grapevine.coordination.machine.MachineLoad;
+import io.grapevine.coordination.machine.MachinePause;
 import io.grapevine.coordination.machine.MonotonicClock;
 import io.grapevine.coordination.peer.PeerComponentsBuilder;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.coordination.peer.Schedules;
+import io.grapevine.files.FileFolder;
 import io.grapevine.job.Version;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeLedger;

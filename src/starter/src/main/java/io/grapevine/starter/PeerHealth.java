@@ -1,9 +1,9 @@
 package io.grapevine.starter;
 
-import io.grapevine.coordination.JobFiles;
-import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.coordination.machine.MonotonicClock;
+import io.grapevine.coordination.store.JobFiles;
+import io.grapevine.coordination.store.JobStore;
 import io.grapevine.starter.settings.NetworkProperties;
 import java.util.ArrayList;
 import java.util.List;

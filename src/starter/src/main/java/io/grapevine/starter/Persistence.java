@@ -1,7 +1,7 @@
 package io.grapevine.starter;
 
-import io.grapevine.coordination.PeerNames;
-import io.grapevine.coordination.ResultStore;
+import io.grapevine.coordination.directory.PeerNames;
+import io.grapevine.coordination.store.ResultStore;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.ledger.Payee;
 import io.grapevine.libp2p.peer.PeerId;
@@ -9,7 +9,7 @@ import io.grapevine.network.PeerPermissions;
 import io.grapevine.network.wire.OutcomeCodec;
 import io.grapevine.starter.settings.JobProperties;
 import io.grapevine.starter.settings.StorageProperties;
-import io.grapevine.storage.jobs.JobStoreConfig;
+import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.jobs.SqlBackend;
 import io.grapevine.storage.jobs.SqlPeerNames;
 import io.grapevine.storage.jobs.SqlResultStore;

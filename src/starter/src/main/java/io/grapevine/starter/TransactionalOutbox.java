@@ -1,7 +1,6 @@
 package io.grapevine.starter;
 
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.coordination.peer.Admission;
@@ -139,7 +138,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
   }
 
   private Submission insert(
-      JobRequest request, JobEvent.Submitted entry, JobStore.@Nullable Key key) {
+      JobRequest request, JobEvent.Submitted entry, JobRequest.@Nullable Key key) {
     add(new Added(entry, key, () -> {}));
     table.insert(entry, key);
     // Another transaction with this key may have committed, and its row be gone, since the check.
@@ -151,7 +150,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
     return earlier.orElseGet(() -> new Submission.Accepted(Job.submitted(entry)));
   }
 
-  private Optional<Submission> recall(JobStore.Key key) {
+  private Optional<Submission> recall(JobRequest.Key key) {
     if (missingTable.get().isPresent()) {
       return Optional.empty();
     }

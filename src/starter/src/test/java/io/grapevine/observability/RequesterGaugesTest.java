@@ -2,8 +2,8 @@ package io.grapevine.observability;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.KnownPeer;
-import io.grapevine.coordination.Queues;
+import io.grapevine.coordination.directory.KnownPeer;
+import io.grapevine.coordination.queue.Queues;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Quarantine;
 import io.grapevine.job.WorkType;

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobId;
-import io.grapevine.coordination.JobReader;
+import io.grapevine.coordination.store.JobReader;
 import io.grapevine.storage.sql.TestBucket;
 import io.grapevine.storage.sql.TestPostgres;
 import io.grapevine.testing.Programs;

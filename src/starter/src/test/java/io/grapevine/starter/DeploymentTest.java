@@ -15,7 +15,7 @@ import io.grapevine.client.JobInfo;
 import io.grapevine.client.JobStatus;
 import io.grapevine.client.ScheduleInfo;
 import io.grapevine.client.WorkException;
-import io.grapevine.coordination.Schedule;
+import io.grapevine.coordination.schedule.Schedule;
 import io.grapevine.job.Job;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.Rights;

@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import io.grapevine.coordination.machine.FileLayout;
+import io.grapevine.files.FileLayout;
 import io.grapevine.job.Content;
 import io.grapevine.testing.JobSamples;
 import java.math.BigDecimal;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.client.JobHandler;
-import io.grapevine.coordination.machine.DiskGauge;
-import io.grapevine.coordination.machine.DiskRoom;
-import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.files.DiskGauge;
+import io.grapevine.files.DiskRoom;
+import io.grapevine.files.FileFolder;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -11,7 +11,7 @@ import io.grapevine.client.JobHandler;
 import io.grapevine.client.JobId;
 import io.grapevine.client.JobRejectedException;
 import io.grapevine.client.JobStatus;
-import io.grapevine.coordination.Queues;
+import io.grapevine.coordination.queue.Queues;
 import io.grapevine.job.WorkType;
 import io.grapevine.starter.TestApplications.WithDatabase;
 import java.nio.file.Files;

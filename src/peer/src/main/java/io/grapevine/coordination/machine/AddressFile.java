@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.grapevine.files.PrivateFiles;
 import io.grapevine.libp2p.identity.SecretFile;
 import java.io.Closeable;
 import java.io.IOException;

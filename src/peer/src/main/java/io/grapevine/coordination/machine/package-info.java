@@ -1,6 +1,6 @@
 /**
- * What a peer needs from its machine: the clock, the load, the host name, and private and temporary
- * files.
+ * What a peer knows about its machine: the clock, the load, the host name, its own URL, and whether
+ * the owner has paused it.
  */
 @NullMarked
 package io.grapevine.coordination.machine;

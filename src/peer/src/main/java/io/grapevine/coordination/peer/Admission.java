@@ -1,14 +1,14 @@
 package io.grapevine.coordination.peer;
 
 import io.grapevine.coordination.BulkSubmission;
-import io.grapevine.coordination.ChildPolicy;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.JobStore;
-import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.schedule.Schedule;
+import io.grapevine.coordination.store.JobStore;
+import io.grapevine.coordination.tree.ChildPolicy;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -45,7 +45,7 @@ public final class Admission {
   /** Stores a job that has been admitted, and returns the answer for its client. */
   @FunctionalInterface
   public interface Destination {
-    Submission store(JobEvent.Submitted entry, JobStore.@Nullable Key key);
+    Submission store(JobEvent.Submitted entry, JobRequest.@Nullable Key key);
   }
 
   Admission(PeerComponents components) {
@@ -85,7 +85,7 @@ public final class Admission {
       boolean needsWriter,
       Predicate<JobId> isPending,
       Destination destination) {
-    Optional<JobStore.Key> key = request.key();
+    Optional<JobRequest.Key> key = request.key();
     return rules
         .check(request)
         .or(() -> key.flatMap(it -> recall(it, request)))
@@ -103,9 +103,9 @@ public final class Admission {
    */
   BulkSubmission admitAll(
       List<JobRequest> requests,
-      BiFunction<List<JobEvent.Submitted>, List<JobStore.Key>, Optional<BulkSubmission>>
+      BiFunction<List<JobEvent.Submitted>, List<JobRequest.Key>, Optional<BulkSubmission>>
           destination) {
-    List<JobStore.Key> keys = BulkKeys.of(requests);
+    List<JobRequest.Key> keys = BulkKeys.of(requests);
     return firstRefusal(requests, rules::check)
         .or(() -> recall(keys, requests))
         .or(() -> overload().map(Admission::refusalOfAll))
@@ -182,7 +182,7 @@ public final class Admission {
   }
 
   /** The answer for a request whose idempotency key the store knows; empty if it is new. */
-  public Optional<Submission> recall(JobStore.Key key, JobRequest request) {
+  public Optional<Submission> recall(JobRequest.Key key, JobRequest request) {
     try {
       return store.recall(key, id -> rules.spec(request, id));
     } catch (StoreAccessException unreadable) {
@@ -190,9 +190,9 @@ public final class Admission {
     }
   }
 
-  private Optional<BulkSubmission> recall(List<JobStore.Key> keys, List<JobRequest> requests) {
+  private Optional<BulkSubmission> recall(List<JobRequest.Key> keys, List<JobRequest> requests) {
     List<Job> jobs = new ArrayList<>();
-    for (JobStore.Key key : keys) {
+    for (JobRequest.Key key : keys) {
       // A day after the call, some of its jobs may be forgotten before the first one.
       Optional<Submission> answer =
           recall(key, requests.get(jobs.size()))

@@ -1,7 +1,6 @@
 package io.grapevine.coordination.peer;
 
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.JobStore;
 import io.grapevine.job.data.Digest;
 import java.io.ByteArrayOutputStream;
 import java.util.List;
@@ -16,8 +15,8 @@ final class BulkKeys {
   private BulkKeys() {}
 
   /** The keys of all jobs in their order; empty if their client has given none. */
-  static List<JobStore.Key> of(List<JobRequest> requests) {
-    String first = requests.getFirst().key().map(JobStore.Key::value).orElse(null);
+  static List<JobRequest.Key> of(List<JobRequest> requests) {
+    String first = requests.getFirst().key().map(JobRequest.Key::value).orElse(null);
     if (first == null) {
       return List.of();
     }
@@ -27,7 +26,7 @@ final class BulkKeys {
     return IntStream.range(0, requests.size())
         .mapToObj(
             index -> index == 0 ? first : "bulk " + fingerprint.hex() + " " + index + " " + first)
-        .map(value -> new JobStore.Key(value, fingerprint))
+        .map(value -> new JobRequest.Key(value, fingerprint))
         .toList();
   }
 }

@@ -1,10 +1,10 @@
 package io.grapevine.coordination.peer;
 
-import io.grapevine.coordination.Child;
-import io.grapevine.coordination.ChildPolicy;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.Schedule;
-import io.grapevine.coordination.WorkCatalog;
+import io.grapevine.coordination.directory.WorkCatalog;
+import io.grapevine.coordination.schedule.Schedule;
+import io.grapevine.coordination.tree.Child;
+import io.grapevine.coordination.tree.ChildPolicy;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobOptions;

@@ -1,10 +1,10 @@
 package io.grapevine.coordination.peer;
 
-import io.grapevine.coordination.JobQuery;
-import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
+import io.grapevine.coordination.store.JobQuery;
+import io.grapevine.coordination.store.JobStore;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;

@@ -1,7 +1,7 @@
 package io.grapevine.coordination.peer;
 
-import io.grapevine.coordination.KnownPeer;
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.KnownPeer;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.job.Kind;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;

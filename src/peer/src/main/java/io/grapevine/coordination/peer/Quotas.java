@@ -1,13 +1,13 @@
 package io.grapevine.coordination.peer;
 
-import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.StoreFault;
-import io.grapevine.coordination.StoreLimits;
-import io.grapevine.coordination.StoredQueue;
-import io.grapevine.coordination.StoredQueue.Size;
 import io.grapevine.coordination.Submission;
-import io.grapevine.coordination.machine.DiskRoom;
+import io.grapevine.coordination.queue.StoreLimits;
+import io.grapevine.coordination.queue.StoredQueue;
+import io.grapevine.coordination.queue.StoredQueue.Size;
+import io.grapevine.coordination.store.JobFiles;
+import io.grapevine.files.DiskRoom;
 import io.grapevine.job.data.Blob;
 import io.grapevine.limits.BoundedMap;
 import io.grapevine.limits.RateLimit;

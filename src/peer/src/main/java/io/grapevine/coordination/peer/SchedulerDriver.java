@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.grapevine.coordination.BulkSubmission;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.JobNetwork;
-import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.Submission;
@@ -16,6 +16,7 @@ import io.grapevine.coordination.machine.MonotonicClock;
 import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.coordination.monitoring.CoordinationListener.Dropped;
 import io.grapevine.coordination.store.HistoryWriter;
+import io.grapevine.coordination.store.JobStore;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -121,7 +122,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
   private volatile boolean isDraining;
   private volatile boolean refusesJobs;
 
-  private record Pending(JobStore.@Nullable Key key, CompletableFuture<Submission> answer) {}
+  private record Pending(JobRequest.@Nullable Key key, CompletableFuture<Submission> answer) {}
 
   SchedulerDriver(
       PeerComponents components,
@@ -181,7 +182,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
   }
 
   /** Submits a job, and blocks until it is stored, is rejected, or the wait times out. */
-  Submission submit(JobEvent.Submitted entry, JobStore.@Nullable Key key) {
+  Submission submit(JobEvent.Submitted entry, JobRequest.@Nullable Key key) {
     CompletableFuture<Submission> answer = new CompletableFuture<>();
     submissions.put(entry.job(), new Pending(key, answer));
     if (refusesJobs || !post(new SchedulerEvent.Submitted(entry))) {
@@ -196,7 +197,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
   /**
    * Stores a job without claiming it. Never waits, and the future does not fail. For any thread.
    */
-  CompletableFuture<Submission> store(JobEvent.Submitted entry, JobStore.@Nullable Key key) {
+  CompletableFuture<Submission> store(JobEvent.Submitted entry, JobRequest.@Nullable Key key) {
     return refusesJobs
         ? CompletableFuture.completedFuture(stopping())
         : enqueue(entry, key)
@@ -209,7 +210,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
    *
    * @return the answer to the submission, or empty if one of the keys was used before
    */
-  Optional<BulkSubmission> storeAll(List<JobEvent.Submitted> entries, List<JobStore.Key> keys) {
+  Optional<BulkSubmission> storeAll(List<JobEvent.Submitted> entries, List<JobRequest.Key> keys) {
     if (refusesJobs) {
       return Optional.of(new BulkSubmission.Refused(0, stopping()));
     }
@@ -252,7 +253,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
   }
 
   private CompletableFuture<Submission> enqueue(
-      JobEvent.Submitted entry, JobStore.@Nullable Key key) {
+      JobEvent.Submitted entry, JobRequest.@Nullable Key key) {
     return store
         .enqueue(entry, key)
         .exceptionally(failure -> unavailable(faultOf(failure)))

@@ -2,7 +2,6 @@ package io.grapevine.coordination.peer;
 
 import io.grapevine.coordination.JobNetwork;
 import io.grapevine.coordination.JobRunner;
-import io.grapevine.coordination.ResultStore;
 import io.grapevine.coordination.loop.DeadlineListener;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
@@ -10,6 +9,7 @@ import io.grapevine.coordination.machine.LoadProbe;
 import io.grapevine.coordination.machine.MonotonicClock;
 import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.coordination.monitoring.CoordinationListener.Dropped;
+import io.grapevine.coordination.store.ResultStore;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;

@@ -1,6 +1,6 @@
 package io.grapevine.coordination.store;
 
-import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -90,7 +90,7 @@ public final class HistoryWriter {
   public CompletableFuture<Submission> admit(
       long write,
       JobEvent.Submitted entry,
-      JobStore.@Nullable Key key,
+      JobRequest.@Nullable Key key,
       SchedulerEffect.@Nullable Write award) {
     JobEvent.Awarded first = award == null ? null : (JobEvent.Awarded) award.event();
     CompletableFuture<Submission> written = attempt(() -> store.admit(entry, key, first));

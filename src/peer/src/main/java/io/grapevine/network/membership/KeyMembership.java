@@ -1,6 +1,6 @@
 package io.grapevine.network.membership;
 
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.peer.PeerId;

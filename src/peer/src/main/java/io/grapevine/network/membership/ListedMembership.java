@@ -1,6 +1,6 @@
 package io.grapevine.network.membership;
 
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Digest;
 import io.grapevine.ledger.Payee;

@@ -1,6 +1,6 @@
 package io.grapevine.storage.jobs;
 
-import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.JobRequest;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
@@ -42,9 +42,9 @@ final class Arrivals {
   private final List<Sql> cancellations = new ArrayList<>();
 
   private record Row(
-      JobId id, JobStore.@Nullable Key key, int version, String history, boolean isNew) {}
+      JobId id, JobRequest.@Nullable Key key, int version, String history, boolean isNew) {}
 
-  private record Arrival(Job job, JobStore.@Nullable Key key) {}
+  private record Arrival(Job job, JobRequest.@Nullable Key key) {}
 
   /**
    * What the step has done.
@@ -85,7 +85,7 @@ final class Arrivals {
     String key = row.getString("key_name");
     return new Row(
         Columns.job(row, "job"),
-        key == null ? null : new JobStore.Key(key, Digest.ofDigest(row.getBytes("fingerprint"))),
+        key == null ? null : new JobRequest.Key(key, Digest.ofDigest(row.getBytes("fingerprint"))),
         row.getInt("version"),
         Objects.requireNonNullElse(row.getString("submission"), ""),
         row.getLong("tried_at") == 0);

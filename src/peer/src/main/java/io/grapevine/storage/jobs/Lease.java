@@ -1,12 +1,14 @@
 package io.grapevine.storage.jobs;
 
-import io.grapevine.coordination.JobStore.Ownership;
 import io.grapevine.coordination.loop.PeriodicTask;
+import io.grapevine.coordination.store.JobStore.Ownership;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.jobs.Owners.Gone;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.storage.sql.StoreException;
+import io.grapevine.storage.sql.StoreFailures;
 import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;
 import java.sql.SQLException;

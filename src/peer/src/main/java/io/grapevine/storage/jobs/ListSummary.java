@@ -1,11 +1,11 @@
 package io.grapevine.storage.jobs;
 
-import io.grapevine.coordination.Child;
-import io.grapevine.coordination.ChildList;
-import io.grapevine.coordination.ChildPolicy;
-import io.grapevine.coordination.JobTrees;
-import io.grapevine.coordination.JoinedResults;
-import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.coordination.tree.Child;
+import io.grapevine.coordination.tree.ChildList;
+import io.grapevine.coordination.tree.ChildPolicy;
+import io.grapevine.coordination.tree.JobTrees;
+import io.grapevine.coordination.tree.JoinedResults;
+import io.grapevine.files.FileFolder;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.Job;

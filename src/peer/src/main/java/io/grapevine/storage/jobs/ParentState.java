@@ -1,7 +1,7 @@
 package io.grapevine.storage.jobs;
 
 import com.fasterxml.jackson.annotation.JsonAutoDetect;
-import io.grapevine.coordination.JobTrees;
+import io.grapevine.coordination.tree.JobTrees;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobId;

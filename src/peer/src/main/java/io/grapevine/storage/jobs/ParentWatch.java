@@ -3,7 +3,7 @@ package io.grapevine.storage.jobs;
 import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.coordination.loop.PeriodicTask;
-import io.grapevine.coordination.machine.DiskFullException;
+import io.grapevine.files.DiskFullException;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.scheduler.StalledTrees;

@@ -2,7 +2,7 @@ package io.grapevine.storage.jobs;
 
 import static java.util.Objects.requireNonNull;
 
-import io.grapevine.coordination.Retries;
+import io.grapevine.coordination.store.Retries;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
@@ -10,6 +10,7 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.scheduler.queue.Lanes;
+import io.grapevine.storage.files.SqlJobFiles;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.StoreException;

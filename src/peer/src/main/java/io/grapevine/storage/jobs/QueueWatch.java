@@ -4,8 +4,8 @@ import static io.grapevine.limits.Comparables.max;
 import static io.grapevine.limits.Comparables.min;
 import static java.util.Objects.requireNonNull;
 
-import io.grapevine.coordination.JobStore.Ownership;
 import io.grapevine.coordination.loop.PeriodicTask;
+import io.grapevine.coordination.store.JobStore.Ownership;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.StartBudget;
@@ -14,6 +14,7 @@ import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.GroupWriter;
+import io.grapevine.storage.sql.StoreFailures;
 import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;
 import java.sql.ResultSet;

@@ -1,11 +1,12 @@
 package io.grapevine.storage.jobs;
 
-import io.grapevine.coordination.AttemptLogs;
+import io.grapevine.coordination.store.AttemptLogs;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.JobId;
 import io.grapevine.job.LogPiece;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.StoreFailures;
 import io.grapevine.storage.sql.Write;
 import java.io.ByteArrayOutputStream;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.grapevine.storage.jobs;
 
-import io.grapevine.coordination.CallbackStore;
+import io.grapevine.coordination.store.CallbackStore;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
@@ -10,6 +10,7 @@ import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.Statements;
+import io.grapevine.storage.sql.StoreFailures;
 import io.grapevine.storage.sql.WhereClause;
 import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;

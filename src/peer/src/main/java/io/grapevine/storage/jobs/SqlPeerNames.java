@@ -1,7 +1,7 @@
 package io.grapevine.storage.jobs;
 
-import io.grapevine.coordination.PeerNames;
-import io.grapevine.coordination.PeerNames.Entry;
+import io.grapevine.coordination.directory.PeerNames;
+import io.grapevine.coordination.directory.PeerNames.Entry;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;

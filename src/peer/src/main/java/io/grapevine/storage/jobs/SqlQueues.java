@@ -3,15 +3,17 @@ package io.grapevine.storage.jobs;
 import static java.util.Objects.requireNonNullElse;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
-import io.grapevine.coordination.Queues;
+import io.grapevine.coordination.queue.Queues;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.StartBudget;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.Payee;
+import io.grapevine.storage.maintenance.QueueCounts;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.Statements;
+import io.grapevine.storage.sql.StoreFailures;
 import io.grapevine.storage.sql.StoreLock;
 import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;

@@ -1,7 +1,7 @@
 package io.grapevine.storage.jobs;
 
-import io.grapevine.coordination.ResultStore;
-import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.coordination.store.ResultStore;
+import io.grapevine.files.FileFolder;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.Usage;

@@ -2,9 +2,9 @@ package io.grapevine.storage.jobs;
 
 import static java.util.Objects.requireNonNullElse;
 
-import io.grapevine.coordination.Cron;
-import io.grapevine.coordination.Schedule;
-import io.grapevine.coordination.ScheduleStore;
+import io.grapevine.coordination.schedule.Cron;
+import io.grapevine.coordination.schedule.Schedule;
+import io.grapevine.coordination.schedule.ScheduleStore;
 import io.grapevine.coordination.store.EventCodec;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
@@ -15,6 +15,7 @@ import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.Statements;
+import io.grapevine.storage.sql.StoreFailures;
 import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;
 import java.sql.ResultSet;

@@ -1,6 +1,6 @@
 package io.grapevine.storage.jobs;
 
-import io.grapevine.coordination.SharedStore;
+import io.grapevine.coordination.store.SharedStore;
 import io.grapevine.job.JobId;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Notifications;

@@ -2,14 +2,15 @@ package io.grapevine.storage.jobs;
 
 import static java.util.Objects.requireNonNullElse;
 
-import io.grapevine.coordination.StoredQueue.Reason;
-import io.grapevine.coordination.TreeOrder;
-import io.grapevine.coordination.machine.DiskQuota;
+import io.grapevine.coordination.queue.StoredQueue.Reason;
+import io.grapevine.coordination.tree.TreeOrder;
+import io.grapevine.files.DiskQuota;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.limits.BoundedMap;
 import io.grapevine.limits.Comparables;
+import io.grapevine.storage.files.SqlJobFiles;
 import io.grapevine.storage.sql.BlobStore;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;

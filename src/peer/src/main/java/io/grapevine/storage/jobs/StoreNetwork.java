@@ -9,6 +9,7 @@ import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.Statements;
+import io.grapevine.storage.sql.StoreFailures;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.sql.SQLException;

@@ -1,6 +1,7 @@
 package io.grapevine.storage.jobs;
 
 import io.grapevine.storage.sql.Sql;
+import io.grapevine.storage.sql.StoreFailures;
 
 /** What the tests of applications may do to a store, and nothing else may. */
 public final class TestSupport {

@@ -1,6 +1,6 @@
 package io.grapevine.storage.jobs;
 
-import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.store.JobStore;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;

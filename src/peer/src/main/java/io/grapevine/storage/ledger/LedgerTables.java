@@ -16,7 +16,6 @@ import io.grapevine.ledger.WorkRole;
 import io.grapevine.ledger.WorkTotal;
 import io.grapevine.ledger.WorkTotals;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.storage.ledger.SqlOutcomeLedger.EnvelopeReader;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Sql;

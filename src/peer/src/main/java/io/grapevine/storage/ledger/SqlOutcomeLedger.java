@@ -21,7 +21,6 @@ import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.storage.sql.StoreException;
 import io.grapevine.storage.sql.StoreLock;
 import io.grapevine.storage.sql.Write;
-import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -98,12 +97,6 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
   private WorkTotals totals;
   private volatile Extent extent;
   private volatile boolean closed;
-
-  /** Port: decodes an envelope whose signature was checked before it was stored. */
-  @FunctionalInterface
-  public interface EnvelopeReader {
-    OutcomeEnvelope read(Bytes envelope) throws IOException;
-  }
 
   private record Received(OutcomeEnvelope envelope, Instant at) {}
 

@@ -1,6 +1,6 @@
 package io.grapevine.storage.sql;
 
-import io.grapevine.coordination.JobFiles;
+import io.grapevine.coordination.store.JobFiles;
 import io.grapevine.job.JobId;
 import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.DamagedDataException;

@@ -2,9 +2,9 @@ package io.grapevine.storage.sql;
 
 import static java.util.Objects.requireNonNullElse;
 
-import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.loop.PeriodicTask;
+import io.grapevine.coordination.store.JobFiles;
 import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;

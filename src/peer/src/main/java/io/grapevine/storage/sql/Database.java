@@ -2,10 +2,10 @@ package io.grapevine.storage.sql;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
-import io.grapevine.coordination.machine.DiskGauge;
-import io.grapevine.coordination.machine.DiskRoom;
-import io.grapevine.coordination.machine.FileFolder;
-import io.grapevine.coordination.machine.TemporaryFolders;
+import io.grapevine.files.DiskGauge;
+import io.grapevine.files.DiskRoom;
+import io.grapevine.files.FileFolder;
+import io.grapevine.files.TemporaryFolders;
 import io.grapevine.storage.sql.GroupWriter.ConnectionFactory;
 import java.io.File;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.grapevine.storage.sql;
 
-import io.grapevine.coordination.machine.DiskRoom;
-import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.files.DiskRoom;
+import io.grapevine.files.FileFolder;
 import io.grapevine.job.JobId;
 import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Bytes;

@@ -2,8 +2,8 @@ package io.grapevine.storage.sql;
 
 import static java.util.Objects.requireNonNull;
 
-import io.grapevine.coordination.JobStore.Health;
 import io.grapevine.coordination.StoreFault;
+import io.grapevine.coordination.store.JobStore.Health;
 import io.grapevine.storage.sql.Dialect.FailureKind;
 import io.grapevine.storage.sql.WriteQueue.Waiting;
 import java.sql.Connection;

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
-import io.grapevine.coordination.JobFiles;
-import io.grapevine.coordination.machine.BlobFile;
-import io.grapevine.coordination.machine.Orphans;
+import io.grapevine.coordination.store.JobFiles;
+import io.grapevine.files.BlobFile;
+import io.grapevine.files.Orphans;
 import io.grapevine.job.JobId;
 import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Bytes;

@@ -1,8 +1,8 @@
 package io.grapevine.storage.sql;
 
-import io.grapevine.coordination.machine.DiskRoom;
-import io.grapevine.coordination.machine.PrivateFiles;
-import io.grapevine.coordination.machine.TemporaryFolders;
+import io.grapevine.files.DiskRoom;
+import io.grapevine.files.PrivateFiles;
+import io.grapevine.files.TemporaryFolders;
 import java.io.File;
 import java.io.IOException;
 import java.net.URL;

@@ -1,6 +1,6 @@
 package io.grapevine.work.runner;
 
-import io.grapevine.coordination.MachinePause;
+import io.grapevine.coordination.machine.MachinePause;
 import java.time.Clock;
 import java.time.DateTimeException;
 import java.time.Duration;

@@ -2,9 +2,9 @@ package io.grapevine.work.runner;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.PayloadError;
-import io.grapevine.coordination.WorkCatalog;
-import io.grapevine.coordination.WorkTypeDescription;
+import io.grapevine.coordination.directory.PayloadError;
+import io.grapevine.coordination.directory.WorkCatalog;
+import io.grapevine.coordination.directory.WorkTypeDescription;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.WorkType;

@@ -1,7 +1,7 @@
 package io.grapevine.work.runner;
 
 import io.grapevine.coordination.JobRunner;
-import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.directory.PayloadError;
 import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;

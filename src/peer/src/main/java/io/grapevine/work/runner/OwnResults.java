@@ -1,10 +1,10 @@
 package io.grapevine.work.runner;
 
-import io.grapevine.coordination.machine.DiskQuota;
-import io.grapevine.coordination.machine.DiskRoom;
-import io.grapevine.coordination.machine.FileFolder;
-import io.grapevine.coordination.machine.Reclaimer;
-import io.grapevine.coordination.machine.Reclaimer.Purpose;
+import io.grapevine.files.DiskQuota;
+import io.grapevine.files.DiskRoom;
+import io.grapevine.files.FileFolder;
+import io.grapevine.files.Reclaimer;
+import io.grapevine.files.Reclaimer.Purpose;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;

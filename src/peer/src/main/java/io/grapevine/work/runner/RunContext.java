@@ -1,8 +1,8 @@
 package io.grapevine.work.runner;
 
-import io.grapevine.coordination.machine.BlobWriter;
-import io.grapevine.coordination.machine.FileFolder;
-import io.grapevine.coordination.machine.Workspace;
+import io.grapevine.files.BlobWriter;
+import io.grapevine.files.FileFolder;
+import io.grapevine.files.Workspace;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;

@@ -1,6 +1,6 @@
 package io.grapevine.work.runner;
 
-import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.directory.PayloadError;
 import io.grapevine.job.Content;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;

@@ -8,10 +8,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.JobStore.Health;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.store.JobStore.Health;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;

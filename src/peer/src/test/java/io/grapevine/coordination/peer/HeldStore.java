@@ -1,10 +1,11 @@
 package io.grapevine.coordination.peer;
 
-import io.grapevine.coordination.JobPage;
-import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.JobRequest.Key;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.store.InMemoryJobStore;
+import io.grapevine.coordination.store.JobPage;
+import io.grapevine.coordination.store.JobQuery;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;

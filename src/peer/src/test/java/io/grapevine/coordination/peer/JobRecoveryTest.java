@@ -8,10 +8,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.store.JobStore;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;

@@ -8,11 +8,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JobStore;
-import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.directory.PayloadError;
 import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.coordination.store.InMemoryJobStore;
+import io.grapevine.coordination.store.JobStore;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;

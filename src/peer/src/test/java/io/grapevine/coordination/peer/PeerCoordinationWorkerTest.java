@@ -8,12 +8,12 @@ import static io.grapevine.testing.JobSamples.reservation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.KnownPeer;
-import io.grapevine.coordination.ResultStore;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.directory.KnownPeer;
 import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.coordination.monitoring.CoordinationListener.Dropped;
 import io.grapevine.coordination.store.InMemoryJobStore;
+import io.grapevine.coordination.store.ResultStore;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.FailureCode;

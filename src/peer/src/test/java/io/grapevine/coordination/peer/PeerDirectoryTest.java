@@ -6,7 +6,7 @@ import static io.grapevine.testing.JobSamples.ECHO;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.job.selection.Attributes;

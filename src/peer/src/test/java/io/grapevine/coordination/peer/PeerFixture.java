@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
-import io.grapevine.coordination.WorkCatalog;
-import io.grapevine.coordination.WorkTypeDescription;
+import io.grapevine.coordination.directory.PayloadError;
+import io.grapevine.coordination.directory.WorkCatalog;
+import io.grapevine.coordination.directory.WorkTypeDescription;
 import io.grapevine.coordination.machine.LoadProbe;
 import io.grapevine.coordination.store.InMemoryJobStore;
 import io.grapevine.job.AttemptId;

@@ -3,9 +3,9 @@ package io.grapevine.coordination.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.Queues;
-import io.grapevine.coordination.StoredQueue.Reason;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.queue.Queues;
+import io.grapevine.coordination.queue.StoredQueue.Reason;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.storage.sql.Database;

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.StoreFault;
-import io.grapevine.coordination.StoreLimits;
-import io.grapevine.coordination.StoredQueue;
-import io.grapevine.coordination.StoredQueue.Size;
 import io.grapevine.coordination.Submission;
-import io.grapevine.coordination.machine.DiskRoom;
+import io.grapevine.coordination.queue.StoreLimits;
+import io.grapevine.coordination.queue.StoredQueue;
+import io.grapevine.coordination.queue.StoredQueue.Size;
+import io.grapevine.files.DiskRoom;
 import io.grapevine.testing.StubJobFiles;
 import io.grapevine.testing.StubStoredQueue;
 import java.time.Duration;

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.queue.Queues;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.BulkSubmission;
-import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.store.JobStore;
 import io.grapevine.job.JobId;
 import java.lang.reflect.Proxy;
 import java.time.Duration;

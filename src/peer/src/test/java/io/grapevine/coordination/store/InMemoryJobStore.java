@@ -2,12 +2,11 @@ package io.grapevine.coordination.store;
 
 import static java.util.Objects.requireNonNull;
 
-import io.grapevine.coordination.JobPage;
-import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.JobRequest.Key;
 import io.grapevine.coordination.StoreAccessException;
-import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
-import io.grapevine.coordination.machine.DiskRoom;
+import io.grapevine.coordination.queue.StoredQueue;
+import io.grapevine.files.DiskRoom;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;

@@ -7,7 +7,6 @@ import static io.grapevine.testing.CoordinationSamples.refused;
 import static io.grapevine.testing.CoordinationSamples.submitted;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.JobStore;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.Progress;

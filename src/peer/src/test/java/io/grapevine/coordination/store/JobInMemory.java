@@ -1,6 +1,5 @@
 package io.grapevine.coordination.store;
 
-import io.grapevine.coordination.JobStore;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;

@@ -13,9 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.coordination.Caller;
-import io.grapevine.coordination.JobPage;
-import io.grapevine.coordination.JobQuery;
-import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.AttemptId;
@@ -45,7 +43,8 @@ import org.junit.jupiter.api.Test;
 
 /** What every store promises, wherever it keeps its jobs. */
 public abstract class JobStoreContract {
-  private static final JobStore.Key KEY = new JobStore.Key("order-7", Digest.of(new byte[] {1}));
+  private static final JobRequest.Key KEY =
+      new JobRequest.Key("order-7", Digest.of(new byte[] {1}));
 
   /** An empty store with room for at least 100 finished jobs. */
   protected abstract JobStore store();
@@ -138,7 +137,7 @@ public abstract class JobStoreContract {
   @Test
   void sameKeyWithAnotherRequestIsAConflict() {
     store.admit(submitted(1), KEY, null).join();
-    JobStore.Key other = new JobStore.Key(KEY.value(), Digest.of(new byte[] {2}));
+    JobRequest.Key other = new JobRequest.Key(KEY.value(), Digest.of(new byte[] {2}));
     assertThat(store.recall(other, submitted(1).spec()::withId))
         .contains(new Submission.KeyConflict(job(1)));
     assertThat(store.admit(submitted(2), other, null).join())

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-import io.grapevine.coordination.Child;
-import io.grapevine.coordination.ChildList;
+import io.grapevine.coordination.tree.Child;
+import io.grapevine.coordination.tree.ChildList;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.AwardCredential;
 import io.grapevine.job.AwardToken;

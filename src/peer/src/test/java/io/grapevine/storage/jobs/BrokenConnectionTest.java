@@ -6,9 +6,10 @@ import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.store.JobStore;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.data.Digest;
 import io.grapevine.ledger.Payee;
@@ -30,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The connection breaks at the worst moments: at a commit, before and after it took effect. */
 @Tag("slow")
 class BrokenConnectionTest {
-  private static final JobStore.Key KEY = new JobStore.Key("k", Digest.of(new byte[] {1}));
+  private static final JobRequest.Key KEY = new JobRequest.Key("k", Digest.of(new byte[] {1}));
 
   @TempDir Path directory;
   private final UnreliableConnections unreliable = new UnreliableConnections();
@@ -72,7 +73,7 @@ class BrokenConnectionTest {
     int number = 0;
     for (Fault fault : Fault.values()) {
       number++;
-      JobStore.Key key = new JobStore.Key("k" + number, Digest.of(new byte[] {1}));
+      JobRequest.Key key = new JobRequest.Key("k" + number, Digest.of(new byte[] {1}));
       unreliable.breakNext(fault, 1);
       assertThat(store.admit(submitted(number), key, null).join())
           .isInstanceOf(Submission.Accepted.class);

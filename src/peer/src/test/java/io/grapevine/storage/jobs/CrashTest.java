@@ -2,7 +2,7 @@ package io.grapevine.storage.jobs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.store.JobStore;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.storage.sql.Database;

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.StoreAccessException;
-import io.grapevine.coordination.machine.DiskGauge;
-import io.grapevine.coordination.machine.DiskRoom;
+import io.grapevine.coordination.store.JobStore;
+import io.grapevine.files.DiskGauge;
+import io.grapevine.files.DiskRoom;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;

@@ -2,6 +2,7 @@ package io.grapevine.storage.jobs;
 
 import io.grapevine.ledger.Payee;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.sql.Database;
 import java.time.Duration;
 import java.time.InstantSource;

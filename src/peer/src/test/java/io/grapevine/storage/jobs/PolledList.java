@@ -3,8 +3,8 @@ package io.grapevine.storage.jobs;
 import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.Caller;
-import io.grapevine.coordination.JobQuery;
-import io.grapevine.coordination.JobQueryBuilder;
+import io.grapevine.coordination.store.JobQuery;
+import io.grapevine.coordination.store.JobQueryBuilder;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.ledger.Payee;

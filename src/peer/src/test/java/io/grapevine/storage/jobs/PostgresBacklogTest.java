@@ -11,6 +11,7 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.scheduler.SchedulerEvent.Claimed;
 import io.grapevine.scheduler.SchedulerEvent.LanesSeen;
 import io.grapevine.scheduler.queue.Lanes;
+import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.Dialect;
@@ -172,7 +173,11 @@ class PostgresBacklogTest {
   @BeforeEach
   void readStatements() throws IOException {
     for (String file :
-        List.of("jobs.sql", "trees.sql", "files.sql", "/io/grapevine/storage/sql/blobs.sql")) {
+        List.of(
+            "jobs.sql",
+            "trees.sql",
+            "/io/grapevine/storage/files/files.sql",
+            "/io/grapevine/storage/sql/blobs.sql")) {
       Statements all = TestSql.statements(file, Dialect.POSTGRESQL);
       for (String name : QueryPlansTest.names(file)) {
         // Both jobs and copies of blobs are made due.

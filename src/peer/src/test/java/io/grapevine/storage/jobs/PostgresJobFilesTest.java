@@ -6,6 +6,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Digest;
+import io.grapevine.storage.files.SqlJobFiles;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.TestPostgres;
 import io.grapevine.storage.sql.TestSql;

@@ -6,9 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.StoreAccessException;
+import io.grapevine.coordination.store.JobStore;
 import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.PostgresServer;

@@ -6,7 +6,7 @@ import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.JobRequest;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
@@ -72,7 +72,7 @@ class PostgresRoundTripsTest {
       finishPredecessors(store);
       if (kind == Kind.ARRIVALS) {
         Digest request = Digest.of(new byte[1]);
-        jobs.forEach(it -> store.relay(it, new JobStore.Key("k" + it.job(), request)).join());
+        jobs.forEach(it -> store.relay(it, new JobRequest.Key("k" + it.job(), request)).join());
       }
       statements.set(0);
 

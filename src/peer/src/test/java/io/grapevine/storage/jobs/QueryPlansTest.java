@@ -11,7 +11,11 @@ import io.grapevine.job.JobId;
 import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.ledger.Payee;
 import io.grapevine.network.wire.OutcomeCodec;
+import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.ledger.SqlOutcomeLedger;
+import io.grapevine.storage.maintenance.FileRetention;
+import io.grapevine.storage.maintenance.QueueCounts;
+import io.grapevine.storage.maintenance.Retention;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.Dialect;
@@ -154,7 +158,7 @@ class QueryPlansTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "files.sql",
+        "/io/grapevine/storage/files/files.sql",
         "trees.sql",
         "order.sql",
         "queues.sql",
@@ -177,7 +181,7 @@ class QueryPlansTest {
                   assertThat(plan(database, all.get(name).text()))
                       .as(name)
                       .noneMatch(
-                          file.equals("files.sql")
+                          file.equals("/io/grapevine/storage/files/files.sql")
                               ? scan.asPredicate().or(SORT.asPredicate())
                               : scan.asPredicate()));
     }

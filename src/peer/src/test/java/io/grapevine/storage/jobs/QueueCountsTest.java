@@ -4,9 +4,10 @@ import static io.grapevine.storage.jobs.StoredJobs.SELF;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.StoredQueue.Size;
+import io.grapevine.coordination.queue.StoredQueue.Size;
 import io.grapevine.job.JobSpec;
 import io.grapevine.ledger.Payee;
+import io.grapevine.storage.maintenance.QueueCounts;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestSql;

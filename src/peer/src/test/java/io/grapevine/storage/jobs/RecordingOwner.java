@@ -1,6 +1,6 @@
 package io.grapevine.storage.jobs;
 
-import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.store.JobStore;
 import io.grapevine.scheduler.SchedulerEvent;
 import java.time.Duration;
 import java.util.List;

@@ -6,20 +6,19 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.Caller;
-import io.grapevine.coordination.Child;
-import io.grapevine.coordination.ChildList;
-import io.grapevine.coordination.ChildPolicy;
-import io.grapevine.coordination.Cron;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.JobStore;
-import io.grapevine.coordination.JobTrees;
-import io.grapevine.coordination.Queues;
-import io.grapevine.coordination.Queues.Earnings;
-import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.Submission;
-import io.grapevine.coordination.WorkCatalog;
-import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.coordination.directory.WorkCatalog;
+import io.grapevine.coordination.queue.Queues;
+import io.grapevine.coordination.queue.Queues.Earnings;
+import io.grapevine.coordination.schedule.Cron;
+import io.grapevine.coordination.schedule.Schedule;
 import io.grapevine.coordination.store.EventCodec;
+import io.grapevine.coordination.tree.Child;
+import io.grapevine.coordination.tree.ChildList;
+import io.grapevine.coordination.tree.ChildPolicy;
+import io.grapevine.coordination.tree.JobTrees;
+import io.grapevine.files.FileFolder;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
@@ -143,7 +142,7 @@ class ReleasedStoreTest {
       var recorded =
           schema > 1
               ? order(3).key().orElseThrow()
-              : new JobStore.Key(
+              : new JobRequest.Key(
                   order(3).key().orElseThrow().value(),
                   new Digest("5427634f7f7e42d36e981c06f5834139593183fd322d030c641ca5e55431e542"));
       assertThat(store.recall(recorded, id -> spec(order(3), id)).orElseThrow())

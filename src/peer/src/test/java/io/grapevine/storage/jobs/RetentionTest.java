@@ -9,12 +9,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.CallbackStore;
-import io.grapevine.coordination.JobStore;
-import io.grapevine.coordination.Queues.Earnings;
+import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.StoreAccessException;
-import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.queue.Queues.Earnings;
+import io.grapevine.coordination.queue.StoredQueue;
+import io.grapevine.coordination.store.CallbackStore;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -23,6 +23,9 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
 import io.grapevine.ledger.Payee;
+import io.grapevine.storage.JobStoreConfig;
+import io.grapevine.storage.maintenance.QueueCounts;
+import io.grapevine.storage.maintenance.Retention;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestSql;
@@ -89,7 +92,7 @@ abstract class RetentionTest {
   void surplusKeysOfDeletedJobsGoOldestFirstButNeverWithinAnHour() {
     for (int number = 1; number <= 3; number++) {
       store
-          .admit(submitted(number), new JobStore.Key("k" + number, Digest.of(new byte[1])), null)
+          .admit(submitted(number), new JobRequest.Key("k" + number, Digest.of(new byte[1])), null)
           .join();
     }
     succeed(2);
@@ -229,7 +232,7 @@ abstract class RetentionTest {
 
   @Test
   void idempotencyKeyOutlivesItsJobForADayAndIsNotCountedAsAJob() {
-    JobStore.Key key = new JobStore.Key("k", Digest.of(new byte[] {1}));
+    JobRequest.Key key = new JobRequest.Key("k", Digest.of(new byte[] {1}));
     store.admit(submitted(1), key, null).join();
     succeed(1);
     assertThat(apply(KEEP_NONE, after(DAY.minusSeconds(1)))).containsExactly(job(1));
@@ -241,7 +244,7 @@ abstract class RetentionTest {
               assertThat(again.job().id()).isEqualTo(job(1));
               assertThat(again.job().status()).isEqualTo(JobStatus.SUCCEEDED);
             });
-    JobStore.Key other = new JobStore.Key("k", Digest.of(new byte[] {2}));
+    JobRequest.Key other = new JobRequest.Key("k", Digest.of(new byte[] {2}));
     assertThat(store.enqueue(submitted(2), other).join())
         .isEqualTo(new Submission.KeyConflict(job(1)));
     assertThat(store.queue().keys("ada")).isOne();

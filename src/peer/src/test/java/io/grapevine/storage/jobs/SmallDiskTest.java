@@ -6,8 +6,8 @@ import static io.grapevine.storage.jobs.SmallDiskWorld.SPLIT;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.JobTrees.Counts;
-import io.grapevine.coordination.TreeOrder;
+import io.grapevine.coordination.tree.JobTrees.Counts;
+import io.grapevine.coordination.tree.TreeOrder;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;

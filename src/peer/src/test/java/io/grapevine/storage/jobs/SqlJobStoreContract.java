@@ -10,16 +10,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.Cron;
-import io.grapevine.coordination.JobQuery;
-import io.grapevine.coordination.JobQuery.Scope;
-import io.grapevine.coordination.JobStore;
-import io.grapevine.coordination.Schedule;
-import io.grapevine.coordination.ScheduleStore;
+import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.Submission;
-import io.grapevine.coordination.machine.Sweeps;
+import io.grapevine.coordination.schedule.Cron;
+import io.grapevine.coordination.schedule.Schedule;
+import io.grapevine.coordination.schedule.ScheduleStore;
+import io.grapevine.coordination.store.JobQuery;
+import io.grapevine.coordination.store.JobQuery.Scope;
+import io.grapevine.coordination.store.JobStore;
 import io.grapevine.coordination.store.JobStoreContract;
+import io.grapevine.files.Sweeps;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
@@ -160,7 +161,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
 
   @Test
   void finishedJobIsCompleteAfterARestart() {
-    JobStore.Key key = new JobStore.Key("k", Digest.of(new byte[] {1}));
+    JobRequest.Key key = new JobRequest.Key("k", Digest.of(new byte[] {1}));
     SqlJobStore first = reopened();
     first.admit(submitted(1), key, null).join();
     Content result = content("done");
@@ -186,7 +187,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
     first
         .admit(
             submitted(1, Map.of("a\0b", "\ud83d")),
-            new JobStore.Key("k\0", Digest.of(new byte[1])),
+            new JobRequest.Key("k\0", Digest.of(new byte[1])),
             null)
         .join();
     Content result = Content.of("text/plain\0", new byte[] {1});

@@ -8,7 +8,7 @@ import static io.grapevine.testing.CoordinationSamples.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.coordination.ResultStore;
+import io.grapevine.coordination.store.ResultStore;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.Usage;

@@ -2,9 +2,10 @@ package io.grapevine.storage.jobs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.machine.DiskGauge;
-import io.grapevine.coordination.machine.DiskRoom;
+import io.grapevine.files.DiskGauge;
+import io.grapevine.files.DiskRoom;
 import io.grapevine.job.JobId;
+import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.sql.TestSql;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;

@@ -6,7 +6,7 @@ import static io.grapevine.testing.JobSamples.job;
 import static io.grapevine.testing.JobSamples.peer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.store.JobQuery;
 import io.grapevine.coordination.store.Success;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
@@ -27,6 +27,7 @@ import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.Grant;
 import io.grapevine.scheduler.SchedulerEffect.Claim;
+import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.testing.JobSamples;
 import java.nio.ByteBuffer;

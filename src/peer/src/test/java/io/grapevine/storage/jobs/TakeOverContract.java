@@ -10,13 +10,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.CallbackStore;
-import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.StoreAccessException;
+import io.grapevine.coordination.store.CallbackStore;
+import io.grapevine.coordination.store.JobStore;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.TestSql;
 import io.grapevine.testing.JobSamples;

@@ -3,7 +3,7 @@ package io.grapevine.storage.jobs;
 import static io.grapevine.testing.CoordinationSamples.SELF;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.JobStore;
+import io.grapevine.coordination.store.JobStore;
 import io.grapevine.coordination.store.JobStoreContract;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;

@@ -3,7 +3,7 @@ package io.grapevine.storage.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.jobs.SqlPeerNames;
@@ -147,11 +147,11 @@ abstract class DatabaseContract {
 
   @Test
   void missingValueFailsWhenItsRowIsAdded() {
-    Sql unbound = database.sql("DELETE FROM ${schema}.jobs WHERE id = :id");
+    Sql unbound = database.sql("DELETE FROM ${schema}.jobs WHERE id = :deliberate");
     Write write = rows -> rows.add(unbound);
 
     assertThatThrownBy(database.writer().submit(write)::join)
-        .hasMessageContaining(":id has no value")
+        .hasMessageContaining(":deliberate has no value")
         .hasStackTraceContaining("WriteBatch.add(");
   }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.machine.DiskRoom;
+import io.grapevine.files.DiskRoom;
 import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;

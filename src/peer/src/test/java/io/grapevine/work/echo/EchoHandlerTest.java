@@ -2,7 +2,7 @@ package io.grapevine.work.echo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.directory.PayloadError;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;

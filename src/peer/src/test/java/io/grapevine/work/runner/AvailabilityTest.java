@@ -2,7 +2,7 @@ package io.grapevine.work.runner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.MachinePause;
+import io.grapevine.coordination.machine.MachinePause;
 import io.grapevine.work.runner.Availability.Hours;
 import java.io.IOException;
 import java.nio.file.Files;

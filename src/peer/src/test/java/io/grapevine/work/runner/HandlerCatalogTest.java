@@ -3,8 +3,8 @@ package io.grapevine.work.runner;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.coordination.PayloadError;
-import io.grapevine.coordination.WorkTypeDescription;
+import io.grapevine.coordination.directory.PayloadError;
+import io.grapevine.coordination.directory.WorkTypeDescription;
 import io.grapevine.job.Content;
 import io.grapevine.job.WorkType;
 import io.grapevine.work.Runs;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.JobRunner.RunListener;
-import io.grapevine.coordination.MachinePause;
+import io.grapevine.coordination.machine.MachinePause;
 import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;

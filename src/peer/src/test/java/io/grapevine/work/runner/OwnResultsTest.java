@@ -4,8 +4,8 @@ import static io.grapevine.testing.JobSamples.ECHO;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.machine.FakeDisk;
-import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.files.FakeDisk;
+import io.grapevine.files.FileFolder;
 import io.grapevine.job.Content;
 import io.grapevine.job.WorkType;
 import io.grapevine.testing.JobSamples;

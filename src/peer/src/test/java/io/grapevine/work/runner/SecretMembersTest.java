@@ -3,7 +3,7 @@ package io.grapevine.work.runner;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.directory.PayloadError;
 import io.grapevine.job.Content;
 import io.grapevine.libp2p.fuzz.Cost;
 import java.util.Set;

@@ -2,8 +2,8 @@ package io.grapevine.rest.access;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.machine.PrivateFiles;
-import io.grapevine.coordination.machine.UnsafeFileException;
+import io.grapevine.files.PrivateFiles;
+import io.grapevine.files.UnsafeFileException;
 import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.identity.SecretFile;
 import jakarta.servlet.http.HttpServletRequest;

@@ -2,11 +2,11 @@ package io.grapevine.rest.access;
 
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.job.data.Digest;
-import io.grapevine.storage.jobs.StoreFailures;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Dialect;
 import io.grapevine.storage.sql.Statements;
+import io.grapevine.storage.sql.StoreFailures;
 import io.grapevine.storage.sql.Write;
 import java.time.Duration;
 import java.time.Instant;

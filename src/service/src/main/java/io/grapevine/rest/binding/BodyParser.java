@@ -1,6 +1,6 @@
 package io.grapevine.rest.binding;
 
-import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.directory.PayloadError;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ValidationErrors;

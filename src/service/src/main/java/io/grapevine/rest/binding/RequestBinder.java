@@ -1,6 +1,6 @@
 package io.grapevine.rest.binding;
 
-import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.directory.PayloadError;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.JsonText;
 import io.grapevine.limits.HeapBudget;

@@ -1,7 +1,7 @@
 package io.grapevine.rest.binding;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.directory.PayloadError;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ValidationErrors;
 import java.util.List;

@@ -2,9 +2,9 @@ package io.grapevine.rest.jobs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.ChildList;
-import io.grapevine.coordination.JobTrees;
-import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.directory.PayloadError;
+import io.grapevine.coordination.tree.ChildList;
+import io.grapevine.coordination.tree.JobTrees;
 import io.grapevine.job.CommonMembers;
 import io.grapevine.job.Content;
 import io.grapevine.job.ListTypes;

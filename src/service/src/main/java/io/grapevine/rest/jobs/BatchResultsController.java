@@ -3,9 +3,9 @@ package io.grapevine.rest.jobs;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JobReader;
-import io.grapevine.coordination.JobTrees;
-import io.grapevine.coordination.JoinedResults;
+import io.grapevine.coordination.store.JobReader;
+import io.grapevine.coordination.tree.JobTrees;
+import io.grapevine.coordination.tree.JoinedResults;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Job;

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationService.Watch;
-import io.grapevine.coordination.JobQuery;
-import io.grapevine.coordination.JobReader;
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.PeerNames;
+import io.grapevine.coordination.store.JobQuery;
+import io.grapevine.coordination.store.JobReader;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;

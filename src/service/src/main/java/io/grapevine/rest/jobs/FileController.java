@@ -1,8 +1,8 @@
 package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JobReader;
-import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.directory.PayloadError;
+import io.grapevine.coordination.store.JobReader;
 import io.grapevine.job.Content;
 import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Digest;

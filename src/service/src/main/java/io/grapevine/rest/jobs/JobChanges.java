@@ -2,7 +2,7 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationService.Watch;
-import io.grapevine.coordination.JobReader;
+import io.grapevine.coordination.store.JobReader;
 import io.grapevine.job.JobId;
 import jakarta.annotation.PreDestroy;
 import java.util.LinkedHashMap;

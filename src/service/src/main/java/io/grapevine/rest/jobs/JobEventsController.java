@@ -1,9 +1,9 @@
 package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.Caller;
-import io.grapevine.coordination.JobQuery;
-import io.grapevine.coordination.JobReader;
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.PeerNames;
+import io.grapevine.coordination.store.JobQuery;
+import io.grapevine.coordination.store.JobReader;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;

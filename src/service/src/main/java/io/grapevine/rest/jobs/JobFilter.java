@@ -1,8 +1,8 @@
 package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.Caller;
-import io.grapevine.coordination.JobQuery;
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.PeerNames;
+import io.grapevine.coordination.store.JobQuery;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;

@@ -2,8 +2,8 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JobReader;
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.PeerNames;
+import io.grapevine.coordination.store.JobReader;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.rest.Parameters;

@@ -3,7 +3,7 @@ package io.grapevine.rest.jobs;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JobReader;
+import io.grapevine.coordination.store.JobReader;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.LogPiece;

@@ -1,8 +1,8 @@
 package io.grapevine.rest.jobs;
 
-import io.grapevine.coordination.JobPage;
-import io.grapevine.coordination.JobQuery;
-import io.grapevine.coordination.JobReader;
+import io.grapevine.coordination.store.JobPage;
+import io.grapevine.coordination.store.JobQuery;
+import io.grapevine.coordination.store.JobReader;
 import io.grapevine.job.Job;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.PageView;

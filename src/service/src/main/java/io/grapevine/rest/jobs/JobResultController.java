@@ -3,10 +3,10 @@ package io.grapevine.rest.jobs;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.FilePlaces;
-import io.grapevine.coordination.JobReader;
-import io.grapevine.coordination.JoinedResults;
 import io.grapevine.coordination.StoreAccessException;
+import io.grapevine.coordination.store.JobReader;
+import io.grapevine.coordination.tree.FilePlaces;
+import io.grapevine.coordination.tree.JoinedResults;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.Job;

@@ -1,8 +1,8 @@
 package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JobFiles;
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.PeerNames;
+import io.grapevine.coordination.store.JobFiles;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobSpec;

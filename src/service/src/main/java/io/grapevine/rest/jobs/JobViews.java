@@ -1,12 +1,12 @@
 package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.FailedPart;
-import io.grapevine.coordination.JobReader;
-import io.grapevine.coordination.JobTrees;
-import io.grapevine.coordination.PeerNames;
-import io.grapevine.coordination.StoredQueue.Wait;
-import io.grapevine.coordination.TreeOrder;
+import io.grapevine.coordination.directory.PeerNames;
+import io.grapevine.coordination.queue.StoredQueue.Wait;
+import io.grapevine.coordination.store.FailedPart;
+import io.grapevine.coordination.store.JobReader;
+import io.grapevine.coordination.tree.JobTrees;
+import io.grapevine.coordination.tree.TreeOrder;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Contact;
 import io.grapevine.job.FailureCode;

@@ -1,7 +1,7 @@
 package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.Queues;
+import io.grapevine.coordination.queue.Queues;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeLedger;

@@ -1,8 +1,8 @@
 package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.PayloadError;
-import io.grapevine.coordination.Queues;
+import io.grapevine.coordination.directory.PayloadError;
+import io.grapevine.coordination.queue.Queues;
 import io.grapevine.job.WorkType;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.AccessLevel;

@@ -4,12 +4,12 @@ import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.coordination.Caller;
-import io.grapevine.coordination.Cron;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.Schedule;
-import io.grapevine.coordination.ScheduleService;
 import io.grapevine.coordination.Submission;
-import io.grapevine.coordination.WorkCatalog;
+import io.grapevine.coordination.directory.WorkCatalog;
+import io.grapevine.coordination.schedule.Cron;
+import io.grapevine.coordination.schedule.Schedule;
+import io.grapevine.coordination.schedule.ScheduleService;
 import io.grapevine.job.Job;
 import io.grapevine.job.data.WellFormedText;
 import io.grapevine.rest.ApiClient;

@@ -1,6 +1,6 @@
 package io.grapevine.rest.jobs;
 
-import io.grapevine.coordination.ScheduleGuard;
+import io.grapevine.coordination.schedule.ScheduleGuard;
 import io.grapevine.job.JobSpec;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.access.AccessLevel;

@@ -1,9 +1,9 @@
 package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JobReader;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.coordination.store.JobReader;
+import io.grapevine.files.FileFolder;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.rest.ArgumentResolver;
 import io.grapevine.rest.Parameters;

@@ -3,7 +3,7 @@ package io.grapevine.rest.jobs;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.directory.PayloadError;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.ListTypes;

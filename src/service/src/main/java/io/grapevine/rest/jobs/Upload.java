@@ -2,9 +2,9 @@ package io.grapevine.rest.jobs;
 
 import static java.util.Objects.requireNonNullElse;
 
-import io.grapevine.coordination.JobFiles;
-import io.grapevine.coordination.machine.DiskFullException;
-import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.coordination.store.JobFiles;
+import io.grapevine.files.DiskFullException;
+import io.grapevine.files.FileFolder;
 import io.grapevine.job.Content;
 import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Bytes;

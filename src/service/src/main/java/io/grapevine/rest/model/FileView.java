@@ -3,7 +3,7 @@ package io.grapevine.rest.model;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.grapevine.coordination.JobFiles;
+import io.grapevine.coordination.store.JobFiles;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.FileList;
 import io.grapevine.job.JobId;

@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNullElse;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.directory.PayloadError;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;

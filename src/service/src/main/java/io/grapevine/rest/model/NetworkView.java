@@ -1,7 +1,7 @@
 package io.grapevine.rest.model;
 
 import io.grapevine.coordination.NetworkSnapshot;
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

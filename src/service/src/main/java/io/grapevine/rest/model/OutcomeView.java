@@ -1,6 +1,6 @@
 package io.grapevine.rest.model;
 
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Receipt;

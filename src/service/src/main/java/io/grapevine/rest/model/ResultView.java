@@ -1,8 +1,8 @@
 package io.grapevine.rest.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.grapevine.coordination.FilePlaces;
-import io.grapevine.coordination.JobFiles;
+import io.grapevine.coordination.store.JobFiles;
+import io.grapevine.coordination.tree.FilePlaces;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;

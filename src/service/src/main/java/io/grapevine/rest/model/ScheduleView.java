@@ -1,7 +1,7 @@
 package io.grapevine.rest.model;
 
-import io.grapevine.coordination.Schedule;
-import io.grapevine.coordination.WorkCatalog;
+import io.grapevine.coordination.directory.WorkCatalog;
+import io.grapevine.coordination.schedule.Schedule;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.rest.binding.RawJson;

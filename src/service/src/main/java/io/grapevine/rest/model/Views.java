@@ -1,6 +1,6 @@
 package io.grapevine.rest.model;
 
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.job.Job;
 import io.grapevine.libp2p.peer.PeerId;
 import org.jspecify.annotations.Nullable;

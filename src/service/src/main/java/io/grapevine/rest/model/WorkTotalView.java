@@ -1,6 +1,6 @@
 package io.grapevine.rest.model;
 
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.ledger.WorkTotal;
 import org.jspecify.annotations.Nullable;
 

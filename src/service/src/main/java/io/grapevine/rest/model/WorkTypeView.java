@@ -2,7 +2,7 @@ package io.grapevine.rest.model;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.WorkTypeDescription;
+import io.grapevine.coordination.directory.WorkTypeDescription;
 import io.grapevine.rest.binding.RawJson;
 import org.jspecify.annotations.Nullable;
 

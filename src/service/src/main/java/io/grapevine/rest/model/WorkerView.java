@@ -1,8 +1,8 @@
 package io.grapevine.rest.model;
 
-import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.NetworkSnapshot;
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.KnownPeer;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.job.Quarantine;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;

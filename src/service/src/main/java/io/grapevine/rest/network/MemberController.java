@@ -1,10 +1,10 @@
 package io.grapevine.rest.network;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JobReader;
-import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.NetworkSnapshot;
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.KnownPeer;
+import io.grapevine.coordination.directory.PeerNames;
+import io.grapevine.coordination.store.JobReader;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Version;
 import io.grapevine.job.WorkType;

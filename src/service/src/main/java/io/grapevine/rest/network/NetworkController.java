@@ -2,12 +2,12 @@ package io.grapevine.rest.network;
 
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JobReader;
-import io.grapevine.coordination.KnownPeer;
-import io.grapevine.coordination.KnownWorkTypes;
 import io.grapevine.coordination.NetworkSnapshot;
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.KnownPeer;
+import io.grapevine.coordination.directory.KnownWorkTypes;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.coordination.monitoring.Finding;
+import io.grapevine.coordination.store.JobReader;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Quarantine;
 import io.grapevine.job.WorkType;

@@ -1,6 +1,6 @@
 package io.grapevine.rest.network;
 
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;

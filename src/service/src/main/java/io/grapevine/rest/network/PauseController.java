@@ -1,7 +1,7 @@
 package io.grapevine.rest.network;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.MachinePause;
+import io.grapevine.coordination.machine.MachinePause;
 import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Requires;
 import jakarta.validation.constraints.Max;

@@ -2,9 +2,9 @@ package io.grapevine.rest.network;
 
 import static java.util.Objects.requireNonNullElse;
 
-import io.grapevine.coordination.PeerNames;
-import io.grapevine.coordination.Queues;
-import io.grapevine.coordination.Queues.Earnings;
+import io.grapevine.coordination.directory.PeerNames;
+import io.grapevine.coordination.queue.Queues;
+import io.grapevine.coordination.queue.Queues.Earnings;
 import io.grapevine.ledger.Payee;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.Parameters;

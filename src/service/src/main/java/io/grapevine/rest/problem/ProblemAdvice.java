@@ -4,8 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.StoreAccessException;
-import io.grapevine.coordination.machine.DiskException;
-import io.grapevine.coordination.machine.DiskFullException;
+import io.grapevine.files.DiskException;
+import io.grapevine.files.DiskFullException;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.DamagedDataException;

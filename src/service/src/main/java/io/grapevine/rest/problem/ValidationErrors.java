@@ -1,6 +1,6 @@
 package io.grapevine.rest.problem;
 
-import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.directory.PayloadError;
 import io.grapevine.job.data.WellFormedText;
 import java.util.List;
 import java.util.regex.Matcher;

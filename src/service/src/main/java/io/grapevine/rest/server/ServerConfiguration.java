@@ -1,6 +1,6 @@
 package io.grapevine.rest.server;
 
-import io.grapevine.coordination.machine.TemporaryFolders;
+import io.grapevine.files.TemporaryFolders;
 import io.grapevine.job.TraceParent;
 import io.grapevine.observability.TraceRelay;
 import io.grapevine.rest.ClientConnection;

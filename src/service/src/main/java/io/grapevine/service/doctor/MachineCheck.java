@@ -1,7 +1,7 @@
 package io.grapevine.service.doctor;
 
-import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.monitoring.Finding;
+import io.grapevine.coordination.store.JobStore;
 import io.grapevine.job.WorkType;
 import java.io.IOException;
 import java.nio.file.Files;

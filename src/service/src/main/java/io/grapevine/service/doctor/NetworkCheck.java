@@ -3,7 +3,7 @@ package io.grapevine.service.doctor;
 import static java.util.function.Predicate.not;
 import static java.util.stream.Collectors.groupingBy;
 
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.coordination.monitoring.Finding.Severity;
 import io.grapevine.doctor.Diagnosis;

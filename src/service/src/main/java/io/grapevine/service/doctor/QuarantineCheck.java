@@ -1,7 +1,7 @@
 package io.grapevine.service.doctor;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.grapevine.service.doctor;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.monitoring.Finding;
+import io.grapevine.coordination.queue.StoredQueue;
 import io.grapevine.job.WorkType;
 import java.util.List;
 import java.util.Map;

@@ -2,9 +2,9 @@ package io.grapevine.work.command;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.FilePlaces;
-import io.grapevine.coordination.machine.DiskFullException;
-import io.grapevine.coordination.machine.Workspace;
+import io.grapevine.coordination.tree.FilePlaces;
+import io.grapevine.files.DiskFullException;
+import io.grapevine.files.Workspace;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FileEntry;

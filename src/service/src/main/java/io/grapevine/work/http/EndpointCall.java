@@ -2,7 +2,7 @@ package io.grapevine.work.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.machine.DiskFullException;
+import io.grapevine.files.DiskFullException;
 import io.grapevine.job.Content;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.limits.Backoff;

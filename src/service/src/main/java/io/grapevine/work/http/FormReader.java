@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
-import io.grapevine.coordination.FilePlaces;
-import io.grapevine.coordination.machine.BlobWriter;
-import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.coordination.tree.FilePlaces;
+import io.grapevine.files.BlobWriter;
+import io.grapevine.files.FileFolder;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.FileList;

@@ -1,6 +1,6 @@
 package io.grapevine.work.http;
 
-import io.grapevine.coordination.machine.Workspace;
+import io.grapevine.files.Workspace;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.FileList;

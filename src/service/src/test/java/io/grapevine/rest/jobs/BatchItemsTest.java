@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.coordination.ChildList;
+import io.grapevine.coordination.tree.ChildList;
 import io.grapevine.job.Content;
 import io.grapevine.job.ListTypes;
 import io.grapevine.rest.binding.RequestBinder;

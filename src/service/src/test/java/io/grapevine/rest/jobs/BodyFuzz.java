@@ -1,8 +1,8 @@
 package io.grapevine.rest.jobs;
 
-import io.grapevine.coordination.ChildList;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.JobTrees;
+import io.grapevine.coordination.tree.ChildList;
+import io.grapevine.coordination.tree.JobTrees;
 import io.grapevine.job.Content;
 import io.grapevine.libp2p.fuzz.Claims;
 import io.grapevine.libp2p.fuzz.DecoderFuzz;

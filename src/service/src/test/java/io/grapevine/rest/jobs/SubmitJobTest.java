@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.directory.PayloadError;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;

@@ -5,8 +5,8 @@ import static io.grapevine.testing.JobSamples.job;
 import static io.grapevine.testing.JobSamples.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.KnownPeer;
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.KnownPeer;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;

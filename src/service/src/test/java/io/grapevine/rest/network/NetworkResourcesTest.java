@@ -2,8 +2,8 @@ package io.grapevine.rest.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.NetworkSnapshot;
+import io.grapevine.coordination.directory.KnownPeer;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;

@@ -2,9 +2,9 @@ package io.grapevine.service.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.JobStore;
 import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.coordination.monitoring.Finding.Severity;
+import io.grapevine.coordination.store.JobStore;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

@@ -3,7 +3,7 @@ package io.grapevine.service.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.coordination.monitoring.Finding.Severity;
 import io.grapevine.doctor.FailedJoin;

@@ -4,7 +4,7 @@ import static io.grapevine.testing.JobSamples.job;
 import static io.grapevine.testing.JobSamples.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.KnownPeer;
+import io.grapevine.coordination.directory.KnownPeer;
 import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.job.Quarantine;
 import io.grapevine.job.WorkType;

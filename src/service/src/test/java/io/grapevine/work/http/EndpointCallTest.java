@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.machine.FileFolder;
-import io.grapevine.coordination.machine.Workspace;
+import io.grapevine.files.FileFolder;
+import io.grapevine.files.Workspace;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.FailureCode;

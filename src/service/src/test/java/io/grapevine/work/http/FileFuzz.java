@@ -2,10 +2,10 @@ package io.grapevine.work.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.Child;
-import io.grapevine.coordination.ChildList;
-import io.grapevine.coordination.ChildList.MalformedListException;
-import io.grapevine.coordination.machine.FileFolder;
+import io.grapevine.coordination.tree.Child;
+import io.grapevine.coordination.tree.ChildList;
+import io.grapevine.coordination.tree.ChildList.MalformedListException;
+import io.grapevine.files.FileFolder;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.FileList;

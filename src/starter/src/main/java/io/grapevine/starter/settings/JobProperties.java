@@ -1,8 +1,8 @@
 package io.grapevine.starter.settings;
 
 import io.grapevine.coordination.CoordinationConfig;
-import io.grapevine.coordination.StoreLimits;
-import io.grapevine.coordination.StoredQueue.Size;
+import io.grapevine.coordination.queue.StoreLimits;
+import io.grapevine.coordination.queue.StoredQueue.Size;
 import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.queue.JobQueueLimits;

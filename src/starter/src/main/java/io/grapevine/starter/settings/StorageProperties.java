@@ -1,6 +1,6 @@
 package io.grapevine.starter.settings;
 
-import io.grapevine.storage.jobs.JobStoreConfig;
+import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.sql.DatabaseConfig;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package io.grapevine.starter.settings;
 
-import io.grapevine.coordination.MachinePause;
+import io.grapevine.coordination.machine.MachinePause;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.work.runner.Availability;

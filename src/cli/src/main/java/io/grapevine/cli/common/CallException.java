@@ -1,0 +1,41 @@
+package io.grapevine.cli.common;
+
+import java.io.IOException;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A call that the peer has refused, or has not answered. */
+public final class CallException extends IOException {
+  private static final Set<Integer> TEMPORARY = Set.of(0, 429, 502, 503, 504);
+
+  private final int status;
+  private final String problem;
+
+  /** Creates the exception for a call without an answer. */
+  CallException(String message, @Nullable Throwable cause) {
+    super(message, cause);
+    this.status = 0;
+    this.problem = "";
+  }
+
+  public CallException(String message, int status, String problem) {
+    super(message);
+    this.status = status;
+    this.problem = problem;
+  }
+
+  /** The HTTP status, or 0 if there was no answer. */
+  public int status() {
+    return status;
+  }
+
+  /** Whether the problem details (RFC 9457) have one of these types, such as {@code file-gone}. */
+  public boolean is(String... types) {
+    return Stream.of(types).anyMatch(type -> problem.endsWith("/" + type));
+  }
+
+  public boolean isTemporary() {
+    return TEMPORARY.contains(status);
+  }
+}

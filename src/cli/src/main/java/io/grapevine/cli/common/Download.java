@@ -1,0 +1,110 @@
+package io.grapevine.cli.common;
+
+import io.grapevine.files.Disk;
+import io.grapevine.job.data.DamagedDataException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The bytes of a result or a file. If the connection breaks or falls silent, the stream continues
+ * with a range request (RFC 9110 section 14). That needs no validator, because they never change.
+ */
+public final class Download extends InputStream {
+  private static final int MAX_SILENCE_SECONDS = 60;
+
+  private final PeerClient peer;
+  private final String path;
+  private final String accept;
+  private final Patience patience;
+  private @Nullable InputStream body;
+  private long position;
+
+  /** The download fails with a {@link CallException} once it has made no progress for so long. */
+  public Download(PeerClient peer, String path, Duration patience) {
+    this(peer, path, PeerClient.ANY_RESULT, patience);
+  }
+
+  public Download(PeerClient peer, String path, String accept, Duration patience) {
+    this.accept = accept;
+    this.peer = peer;
+    this.path = path;
+    this.patience = new Patience(patience);
+  }
+
+  /** Writes a stream to a new file, checks its SHA-256 against a hexadecimal one, and syncs it. */
+  public static void save(InputStream source, String digest, Path file) throws IOException {
+    try (source;
+        OutputStream target = Files.newOutputStream(file, StandardOpenOption.CREATE_NEW)) {
+      if (!Upload.copy(source, target).hex().equals(digest)) {
+        throw new DamagedDataException("The download is damaged. Try again.");
+      }
+    }
+    Disk.sync(file);
+  }
+
+  @Override
+  public int read() throws IOException {
+    byte[] one = new byte[1];
+    return read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
+  }
+
+  @Override
+  public int read(byte[] buffer, int offset, int length) throws IOException {
+    while (true) {
+      try {
+        if (body == null) {
+          body = peer.open(path, accept, position);
+        }
+        int count = readInTime(body, buffer, offset, length);
+        position += Math.max(0, count);
+        patience.reset();
+        return count;
+      } catch (IOException failed) {
+        close();
+        patience.pauseAfter(
+            failed instanceof CallException refused
+                ? refused
+                : new CallException(
+                    "The download keeps breaking off. Check the connection.", failed));
+      }
+    }
+  }
+
+  /** The JDK's client has no timeout for a read, but closing the stream makes it fail. */
+  private static int readInTime(InputStream in, byte[] buffer, int offset, int length)
+      throws IOException {
+    var read =
+        new CompletableFuture<Boolean>()
+            .completeOnTimeout(false, MAX_SILENCE_SECONDS, TimeUnit.SECONDS);
+    var _ = read.thenAccept(isInTime -> discard(isInTime ? null : in));
+    try {
+      return in.read(buffer, offset, length);
+    } finally {
+      read.complete(true);
+    }
+  }
+
+  @Override
+  public void close() {
+    discard(body);
+    body = null;
+  }
+
+  private static void discard(@Nullable InputStream in) {
+    try {
+      if (in != null) {
+        in.close();
+      }
+    } catch (IOException _) {
+      // Nothing more is wanted of this connection.
+    }
+  }
+}

@@ -1,0 +1,97 @@
+package io.grapevine.cli.map;
+
+import static java.util.Objects.requireNonNull;
+
+import io.grapevine.cli.common.PeerClient;
+import io.grapevine.cli.common.PeerCommand;
+import io.grapevine.cli.common.Terminal;
+import io.grapevine.cli.common.Upload;
+import io.grapevine.job.WorkType;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/**
+ * Runs one job for each file of a folder. It is only a client, and {@link MapRun} does its work.
+ */
+@Command(
+    name = "map",
+    description = {
+      "Submit a job for each file, and save each result as soon as it is there.",
+      "The same command later goes on where it has stopped, and repeats what has failed or changed."
+    })
+public final class MapCommand extends PeerCommand {
+  @Parameters(index = "0", paramLabel = "TYPE", description = "The work type.")
+  @Nullable WorkType type;
+
+  @Parameters(
+      index = "1..*",
+      arity = "1..*",
+      paramLabel = "INPUT",
+      description =
+          "Folders or files, and further fields as NAME=TEXT or NAME=@FILE. With those, NAME=@{}"
+              + " names the field that gets each file.")
+  List<String> words = new ArrayList<>();
+
+  @Option(
+      names = "--save",
+      required = true,
+      paramLabel = "DIR",
+      description = "The folder for the results.")
+  @Nullable Path folder;
+
+  @Option(
+      names = {"-o", "--option"},
+      paramLabel = "NAME=VALUE",
+      description = "An option of each job, such as attemptTimeout=2h.")
+  List<String> options = new ArrayList<>();
+
+  public MapCommand(Terminal terminal, PeerClient peer) {
+    super(terminal, peer);
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    List<String> fields = words.stream().filter(this::isField).toList();
+    List<Path> paths =
+        words.stream().filter(it -> !isField(it)).map(terminal.folder()::resolve).toList();
+    Path target = terminal.folder().resolve(requireNonNull(folder));
+    MapTemplate template;
+    SortedMap<String, Path> files;
+    try {
+      template = MapTemplate.of(requireNonNull(type), fields, options, terminal);
+      files = MapInput.find(paths, target, terminal);
+    } catch (IllegalArgumentException mistake) {
+      terminal.note(String.valueOf(mistake.getMessage()));
+      return ExitCode.USAGE;
+    }
+    // Later calls wait for a peer that is away, but a wrong address or key should show at once.
+    var _ = peer.call("GET", "/queues/" + type);
+    try (var journal = new MapJournal(target)) {
+      List<MapInput> inputs = MapInput.of(files, journal);
+      try (var progress = new MapProgress(terminal, inputs)) {
+        new MapRun(
+                new MapJobs(terminal, peer, template, progress),
+                template,
+                journal,
+                new MapOutput(peer, target, journal),
+                progress)
+            .run(inputs);
+        return progress.hasFailures() ? ExitCode.SOFTWARE : ExitCode.OK;
+      }
+    }
+  }
+
+  /** A folder may have a name such as {@code year=2030}. */
+  private boolean isField(String word) {
+    return Upload.isField(word) && !new File(terminal.folder().toFile(), word).exists();
+  }
+}

@@ -1,0 +1,8 @@
+/**
+ * The command {@code map}, which runs one job for each file of a folder and saves the results.
+ * Start reading at {@code MapRun}.
+ */
+@NullMarked
+package io.grapevine.cli.map;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,120 @@
+package io.grapevine.coordination.schedule;
+
+import static java.util.Objects.requireNonNull;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.zone.ZoneOffsetTransition;
+import java.time.zone.ZoneRules;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.springframework.scheduling.support.CronExpression;
+
+/**
+ * A cron expression in a time zone. It has the five fields of Unix, or six with the seconds first,
+ * and the syntax of Spring's {@link CronExpression}.
+ *
+ * <p>Daylight saving time is handled as in Vixie cron. An expression with fixed hours ticks once on
+ * each day: a time that does not exist ticks an hour later, and one that exists twice ticks the
+ * first time. An expression for every hour follows real time, without a gap.
+ */
+public final class Cron {
+  private static final int MAX_LENGTH = 200;
+
+  /** The number of values of each field, from the seconds to the day of the week. */
+  private static final List<Integer> SIZES = List.of(60, 60, 24, 31, 12, 7);
+
+  private static final Pattern STEP = Pattern.compile("/([^,]+)");
+
+  private final String expression;
+  private final ZoneId zone;
+  private final CronExpression parsed;
+  private final boolean isHourly;
+
+  /**
+   * @throws IllegalArgumentException if the expression is malformed, or names no date that exists
+   */
+  public Cron(String expression, ZoneId zone) {
+    List<String> fields = new ArrayList<>(List.of(expression.strip().split("\\s+", -1)));
+    if (fields.size() == 5) {
+      fields.addFirst("0");
+    }
+    if (expression.length() > MAX_LENGTH
+        || (fields.size() != 6 && !fields.getFirst().startsWith("@"))) {
+      throw new IllegalArgumentException("it needs five fields, or six with the seconds first");
+    }
+    this.expression = expression;
+    this.zone = zone;
+    this.parsed = CronExpression.parse(String.join(" ", fields));
+    requireFittingSteps(fields);
+    this.isHourly = fields.size() == 6 ? fields.get(2).equals("*") : fields.contains("@hourly");
+    if (parsed.next(LocalDate.EPOCH.atStartOfDay()) == null) {
+      throw new IllegalArgumentException("no such date exists");
+    }
+  }
+
+  /** A step begins anew with each larger unit, so one of 90 minutes would tick every hour. */
+  private static void requireFittingSteps(List<String> fields) {
+    for (int field = 0; field < fields.size(); field++) {
+      Matcher step = STEP.matcher(fields.get(field));
+      while (step.find()) {
+        if (Integer.parseInt(step.group(1)) > SIZES.get(field)) {
+          throw new IllegalArgumentException(
+              "the step in %s is larger than its field, which has %s values"
+                  .formatted(fields.get(field), SIZES.get(field)));
+        }
+      }
+    }
+  }
+
+  public String expression() {
+    return expression;
+  }
+
+  public ZoneId zone() {
+    return zone;
+  }
+
+  /** The first tick after this moment. */
+  public Instant next(Instant after) {
+    if (isHourly) {
+      return nextInRealTime(after);
+    }
+    // Start an hour early, because a tick that daylight saving time has postponed may have a local
+    // time that is already past.
+    LocalDateTime local = LocalDateTime.ofInstant(after.minus(Duration.ofHours(1)), zone);
+    do {
+      local = requireNonNull(parsed.next(local));
+    } while (!local.atZone(zone).toInstant().isAfter(after));
+    return local.atZone(zone).toInstant();
+  }
+
+  /**
+   * Searches each stretch with a fixed offset on its own. Given the zone, Spring can go back in
+   * time where an offset does not change at a full hour.
+   */
+  private Instant nextInRealTime(Instant after) {
+    ZoneRules rules = zone.getRules();
+    Instant from = after.plusNanos(1);
+    while (true) {
+      Instant tick =
+          requireNonNull(parsed.next(from.minusNanos(1).atOffset(rules.getOffset(from))))
+              .toInstant();
+      ZoneOffsetTransition change = rules.nextTransition(from);
+      if (change == null || tick.isBefore(change.getInstant())) {
+        return tick;
+      }
+      from = change.getInstant();
+    }
+  }
+
+  /** Whether both have the same expression and zone. */
+  public boolean isSameAs(Cron other) {
+    return expression.equals(other.expression) && zone.equals(other.zone);
+  }
+}

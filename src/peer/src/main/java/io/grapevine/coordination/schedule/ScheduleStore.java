@@ -1,0 +1,87 @@
+package io.grapevine.coordination.schedule;
+
+import io.grapevine.job.JobEvent;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Port: the schedules of a store. Safe for use by many threads. Each method waits for the store,
+ * and throws a {@code StoreAccessException} if that does not work.
+ */
+public interface ScheduleStore {
+  /**
+   * Adds or replaces a schedule. A replacement keeps the last job, and also the next tick if the
+   * expression and the zone are the same.
+   *
+   * @param template the submission of the schedule's job
+   * @param isPaused whether the schedule is paused, or null to leave that unchanged
+   */
+  void put(
+      Schedule.Id id,
+      Schedule.Origin origin,
+      Cron cron,
+      JobEvent.Submitted template,
+      Instant now,
+      @Nullable Boolean isPaused);
+
+  /** Begins or ends a pause, and sets the next tick if that is a change. */
+  void setPaused(Schedule.Id id, boolean isPaused, Instant next);
+
+  Optional<Schedule> find(Schedule.Id id);
+
+  /**
+   * Schedules in the order of their names and clients.
+   *
+   * @param client the client whose schedules are listed, or null for all clients
+   * @param after the schedule after which the list starts
+   */
+  List<Schedule> list(@Nullable String client, Schedule.Id after, int limit);
+
+  /** Counts the schedules of one client, or of all clients if {@code client} is null. */
+  long count(@Nullable String client);
+
+  void delete(Schedule.Id id);
+
+  /**
+   * Returns a limited number of schedules that are due, or whose next tick was computed after
+   * {@code plannedAfter}, which indicates that a clock was ahead.
+   */
+  List<Schedule> due(Instant now, Instant plannedAfter);
+
+  /**
+   * A summary of the schedules that are not paused.
+   *
+   * @param nextRunAt the earliest tick; {@link Instant#MAX} if there is none
+   * @param stuck how many schedules have skipped their last two ticks
+   */
+  record Outlook(Instant nextRunAt, int stuck) {}
+
+  Outlook outlook();
+
+  /**
+   * What one tick does to a schedule.
+   *
+   * @param next the time of the following tick
+   * @param job the submission of the tick's job, or null if the tick creates none
+   * @param skips the skipped ticks, or null if there are none
+   */
+  record Tick(
+      Instant now,
+      Instant next,
+      JobEvent.@Nullable Submitted job,
+      Schedule.@Nullable Skips skips) {}
+
+  /**
+   * Stores a tick in one transaction. Returns false if the schedule has changed since it was read,
+   * for example because another requester was first.
+   */
+  boolean advance(Schedule schedule, Tick tick);
+
+  /**
+   * Stores a job between two ticks. Returns false if the schedule has made another job since it was
+   * read.
+   */
+  boolean run(Schedule schedule, JobEvent.Submitted job);
+}

@@ -1,0 +1,153 @@
+package io.grapevine.files;
+
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.DamagedDataException;
+import io.grapevine.job.data.Digest;
+import java.io.EOFException;
+import java.io.FileNotFoundException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.io.RandomAccessFile;
+import java.lang.foreign.Arena;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.IntStream;
+import java.util.zip.CRC32C;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads the file of a blob. It has the bytes, and then a checksum of four bytes for each piece of
+ * 128 KiB, so a range is checked without reading the rest. A checksum is the CRC-32C of its piece,
+ * XORed with the first bytes of the digest, which also detects a file under a wrong name.
+ */
+public record BlobFile(Path path, Digest digest, long size) implements Bytes.Source {
+  /** Changing this would make existing files unreadable. */
+  static final int PIECE = 128 << 10;
+
+  private static final Lock YIELD_LOCK = new ReentrantLock(true);
+  private static final Logger LOG = LoggerFactory.getLogger(BlobFile.class);
+
+  static int crc(byte[] piece, int length) {
+    CRC32C crc = new CRC32C();
+    crc.update(piece, 0, length);
+    return (int) crc.getValue();
+  }
+
+  /**
+   * The CRC of each piece in the first so many bytes of a file. A shared file is checked for each
+   * job, so this avoids the copy to the heap.
+   */
+  static int[] crcsOf(Path path, long size) throws IOException {
+    int[] crcs = new int[Math.toIntExact(Math.ceilDiv(size, PIECE))];
+    try (FileChannel file = FileChannel.open(path);
+        Arena arena = Arena.ofConfined()) {
+      ByteBuffer piece = arena.allocate(Math.min(size, PIECE)).asByteBuffer();
+      for (int i = 0; i < crcs.length; i++) {
+        yieldProcessor();
+        piece.clear().limit((int) Math.min(PIECE, size - (long) i * PIECE));
+        while (piece.hasRemaining()) {
+          if (file.read(piece) < 0) {
+            throw new EOFException(path + " has become shorter");
+          }
+        }
+        CRC32C crc = new CRC32C();
+        crc.update(piece.flip());
+        crcs[i] = (int) crc.getValue();
+      }
+    }
+    return crcs;
+  }
+
+  /** The end of the file whose pieces have these CRCs. */
+  static byte[] trailer(IntStream crcs, Digest digest) {
+    int[] checksums = crcs.map(crc -> checksum(crc, digest)).toArray();
+    ByteBuffer trailer = ByteBuffer.allocate(Integer.BYTES * checksums.length);
+    trailer.asIntBuffer().put(checksums);
+    return trailer.array();
+  }
+
+  private static int checksum(int crc, Digest digest) {
+    return crc ^ HexFormat.fromHexDigits(digest.hex(), 0, 2 * Integer.BYTES);
+  }
+
+  private long length() {
+    return size + Integer.BYTES * Math.ceilDiv(size, PIECE);
+  }
+
+  /** Whether the file is there with the right length. */
+  boolean exists() {
+    return path.toFile().length() == length() && Files.isRegularFile(path);
+  }
+
+  /** Checks all pieces at once, and deletes the file if it is damaged. */
+  void verify() throws IOException {
+    try (InputStream file = Files.newInputStream(path)) {
+      file.skipNBytes(size);
+      if (Arrays.equals(file.readAllBytes(), trailer(IntStream.of(crcsOf(path, size)), digest))) {
+        return;
+      }
+    }
+    Files.deleteIfExists(path);
+    throw damage("is damaged");
+  }
+
+  /** Deletes a file whose checksum is wrong, so that it is uploaded or fetched again. */
+  @Override
+  public byte[] read(long position) throws IOException {
+    yieldProcessor();
+    long index = position / PIECE;
+    byte[] piece = new byte[(int) Math.min(PIECE, size - index * PIECE)];
+    int expected;
+    try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "r")) {
+      if (file.length() != length()) {
+        throw damage("has a wrong length");
+      }
+      file.seek(index * PIECE);
+      file.readFully(piece);
+      file.seek(size + Integer.BYTES * index);
+      expected = file.readInt();
+    } catch (FileNotFoundException unopened) {
+      throw Files.notExists(path) ? damage("is missing") : unopened;
+    }
+    if (expected != checksum(crc(piece, piece.length), digest)) {
+      Files.deleteIfExists(path);
+      throw damage("is damaged");
+    }
+    int offset = (int) (position % PIECE);
+    return offset == 0 ? piece : Arrays.copyOfRange(piece, offset, piece.length);
+  }
+
+  private DamagedDataException damage(String finding) {
+    LOG.error("The file {} {}. Check its disk.", path, finding);
+    return new DamagedDataException("the file " + digest + " " + finding);
+  }
+
+  /**
+   * Yields before each piece of a large content is read. Virtual threads are not preempted, so one
+   * that hashes or parses would occupy its carrier thread for seconds. A plain yield is not enough,
+   * because a hundred yielding threads would delay each heartbeat by a hundred pieces. The fair
+   * lock lets only one of them into the run queue at a time.
+   */
+  @SuppressWarnings("ThreadPriorityCheck") // virtual threads are not preempted
+  public static void yieldProcessor() throws InterruptedIOException {
+    if (Thread.currentThread().isInterrupted()) {
+      throw new InterruptedIOException("interrupted while a large content was read");
+    }
+    if (Thread.currentThread().isVirtual()) {
+      YIELD_LOCK.lock();
+      try {
+        Thread.yield();
+      } finally {
+        YIELD_LOCK.unlock();
+      }
+    }
+  }
+}

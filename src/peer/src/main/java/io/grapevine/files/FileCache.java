@@ -1,0 +1,117 @@
+package io.grapevine.files;
+
+import static java.util.Objects.requireNonNullElse;
+import static java.util.Objects.requireNonNullElseGet;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.function.Predicate;
+
+/**
+ * The files that no job uses at the moment, but that a later job may want: blobs, and the spare
+ * copies that attempts have left unchanged. Spare copies are evicted first, because they can be
+ * made again without the network. Within each kind, eviction is LRU.
+ *
+ * <p>Safe for use by many threads.
+ */
+final class FileCache {
+  private static final int MAX_FILES = 50_000;
+  private static final long MAX_BYTES = 10L << 30;
+  private static final Duration MAX_AGE = Duration.ofDays(7);
+
+  /** The sizes of the blobs by their paths, the least recently used first. */
+  private final SequencedMap<Path, Long> blobs = new LinkedHashMap<>();
+
+  /** The spare copies by the paths of their blobs, in the same order. No deque is empty. */
+  private final SequencedMap<Path, Deque<PlainFile>> spares = new LinkedHashMap<>();
+
+  private volatile long bytes;
+
+  /** The bytes that eviction could free. */
+  long bytes() {
+    return bytes;
+  }
+
+  synchronized void add(Path blob) {
+    long size = Math.max(FileFolder.MIN_FILE_BYTES, blob.toFile().length());
+    blobs.put(blob, size);
+    count(size);
+  }
+
+  /** Protects a blob from eviction, until it is added again. */
+  synchronized void remove(Path blob) {
+    count(-requireNonNullElse(blobs.remove(blob), 0L));
+  }
+
+  synchronized void addSpare(Path blob, PlainFile copy) {
+    Deque<PlainFile> copies = requireNonNullElseGet(spares.get(blob), ArrayDeque::new);
+    copies.push(copy);
+    var _ = copy.path().toFile().setLastModified(System.currentTimeMillis());
+    spares.putLast(blob, copies);
+    count(copy.size());
+  }
+
+  /** Removes a spare copy of a blob, whose file then belongs to the caller. */
+  synchronized Optional<PlainFile> takeSpare(Path blob) {
+    Deque<PlainFile> copies = spares.get(blob);
+    if (copies == null) {
+      return Optional.empty();
+    }
+    if (copies.size() == 1) {
+      spares.remove(blob);
+    }
+    count(-copies.element().size());
+    return Optional.of(copies.pop());
+  }
+
+  /** Deletes a blob, whether it is cached or not, together with its spare copies. */
+  synchronized void delete(Path blob) {
+    while (spares.containsKey(blob)) {
+      deleteSpare(blob);
+    }
+    remove(blob);
+    Disk.deleteTree(blob);
+  }
+
+  /** Deletes files until at most so many bytes are left. */
+  synchronized void evictDownTo(long limit) {
+    while (bytes > Math.max(0, limit) || blobs.size() + spares.size() > MAX_FILES) {
+      if (spares.isEmpty()) {
+        delete(blobs.firstEntry().getKey());
+      } else {
+        deleteSpare(spares.firstEntry().getKey());
+      }
+    }
+  }
+
+  /**
+   * Shrinks the cache to its share of the disk, and deletes the files whose modification times show
+   * that they were not used for long.
+   */
+  synchronized void trim(DiskRoom room) {
+    evictDownTo(Math.min(MAX_BYTES, room.forNewJobs() / 4));
+    Instant time = Instant.now().minus(MAX_AGE);
+    Predicate<Path> isOld = file -> file.toFile().lastModified() < time.toEpochMilli();
+    while (!spares.isEmpty() && isOld.test(spares.firstEntry().getValue().element().path())) {
+      deleteSpare(spares.firstEntry().getKey());
+    }
+    while (!blobs.isEmpty() && isOld.test(blobs.firstEntry().getKey())) {
+      delete(blobs.firstEntry().getKey());
+    }
+  }
+
+  private void deleteSpare(Path blob) {
+    takeSpare(blob).ifPresent(copy -> Disk.deleteTree(copy.path()));
+  }
+
+  @SuppressWarnings("NonAtomicVolatileUpdate") // All writers hold the lock.
+  private void count(long change) {
+    bytes += change;
+  }
+}

@@ -1,0 +1,5 @@
+/** The files of jobs in the store, and the rows that record which job uses which file. */
+@NullMarked
+package io.grapevine.storage.files;
+
+import org.jspecify.annotations.NullMarked;

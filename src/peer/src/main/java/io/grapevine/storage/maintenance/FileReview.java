@@ -1,0 +1,390 @@
+package io.grapevine.storage.maintenance;
+
+import io.grapevine.files.FileFolder;
+import io.grapevine.job.JobId;
+import io.grapevine.job.data.Digest;
+import io.grapevine.storage.files.SqlJobFiles;
+import io.grapevine.storage.files.SqlJobFiles.Role;
+import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.Sql;
+import io.grapevine.storage.sql.StoreLock;
+import io.grapevine.storage.sql.WriteBatch;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.core.RowCallbackHandler;
+import org.springframework.jdbc.core.RowMapper;
+
+/**
+ * One transaction of {@link FileRetention}, which brings some states of files up to date, or evicts
+ * some files. Its cost does not depend on how many the store has.
+ *
+ * <p>Whether a file must stay follows from the rows of its jobs, but asking that of every file
+ * would read the whole store. So the answer is kept in three steps, like a materialized view: each
+ * row of {@code file_uses} has a {@link FileState}, {@code client_files} has the highest one for
+ * each file, and {@code file_accounts} has the sums. Each use also names the job and the time that
+ * can change its state.
+ *
+ * <p>For example, the payload of a waiting job is {@code NEEDED} and depends on that job. The
+ * transaction that fails the job adds it to {@code changed_jobs}. The next review finds the use by
+ * that, makes it {@code FRESH}, and notes the end of its hour, at which it becomes a {@code
+ * DEAD_PAYLOAD}.
+ *
+ * <p>Other transactions only insert such notes, and reviews take turns under {@link
+ * StoreLock#BLOBS}. So a review that has missed a change is always followed by one that sees its
+ * note.
+ */
+final class FileReview {
+  /** How long an upload without a job, a result, and each file of a dead job must stay. */
+  private static final long MIN_KEPT_NANOS = Duration.ofHours(1).toNanos();
+
+  /** A needed use is reviewed after this time even without a note, as a repair. */
+  private static final long MAX_UNREVIEWED_NANOS = Duration.ofDays(1).toNanos();
+
+  /** The most rows that one statement reads. */
+  private static final int PORTION = 1_000;
+
+  private static final int EVICTIONS = 100;
+
+  private final WriteBatch batch;
+  private final Database database;
+  private final SqlJobFiles files;
+  private final long now;
+
+  /** The changes that are still to be sent, by the names of their statements. */
+  private final Map<String, List<Sql>> changes = new LinkedHashMap<>();
+
+  /** The files whose uses have changed. */
+  private final Set<FileKey> touched = new LinkedHashSet<>();
+
+  /** A file that has lost its last use, and the roots of the jobs that had it. */
+  record Eviction(FileState state, long size, Set<JobId> jobs) {}
+
+  private record FileKey(Digest digest, String client) {
+    static FileKey of(ResultSet row) throws SQLException {
+      return new FileKey(Columns.digest(row, "digest"), row.getString("client"));
+    }
+  }
+
+  /** A row of {@code client_files}. */
+  private record CountedFile(FileKey key, FileState state, long since, long size) {
+    static CountedFile of(ResultSet row, int number) throws SQLException {
+      long size = Math.max(FileFolder.MIN_FILE_BYTES, row.getLong("size"));
+      return new CountedFile(FileKey.of(row), FileState.of(row), row.getLong("since"), size);
+    }
+  }
+
+  /** The caller holds {@link StoreLock#BLOBS}. */
+  FileReview(WriteBatch batch, Database database, SqlJobFiles files, Instant now) {
+    this.batch = batch;
+    this.database = database;
+    this.files = files;
+    this.now = Columns.nanos(now);
+  }
+
+  // States
+
+  /** Reviews one portion of what has changed, and returns whether there may be more. */
+  boolean reviewChanges() throws SQLException {
+    List<Map.Entry<JobId, Long>> jobs =
+        batch.query(
+            files.sql("next_changed_jobs").with("limit", PORTION),
+            (row, _) -> Map.entry(Columns.job(row, "job"), row.getLong("nonce")));
+    int dependent =
+        forEach(
+            files
+                .sql("dependent_uses")
+                .with("jobs", jobs.stream().map(Map.Entry::getKey).toList())
+                .with("limit", PORTION),
+            use ->
+                change(
+                    files
+                        .sql("make_use_due")
+                        .with("job", use.getBytes("job"))
+                        .with("digest", use.getBytes("digest"))
+                        .with("role", use.getString("role"))));
+    send();
+    if (dependent == PORTION) {
+      // A reviewed use may depend on the same job again, so all are made due before the first
+      // review.
+      return true;
+    }
+    jobs.forEach(
+        it ->
+            change(
+                files
+                    .sql("delete_changed_job")
+                    .with("job", it.getKey())
+                    .with("nonce", it.getValue())));
+    int due = forEach(files.sql("due_uses").with("now", now).with("limit", PORTION), this::review);
+    int deleted =
+        forEach(
+            files.sql("next_changed_files").with("limit", PORTION),
+            file -> {
+              touched.add(FileKey.of(file));
+              change(
+                  files
+                      .sql("delete_changed_file")
+                      .with("digest", file.getBytes("digest"))
+                      .with("client", file.getString("client"))
+                      .with("nonce", file.getLong("nonce")));
+            });
+    recount();
+    return jobs.size() == PORTION || due == PORTION || deleted == PORTION;
+  }
+
+  /** Gives a use its state, or deletes it if it has served its purpose. */
+  private void review(ResultSet use) throws SQLException {
+    long since = use.getLong("since");
+    if (roleOf(use) == Role.UPLOAD) {
+      if (since + MIN_KEPT_NANOS > now) {
+        setState(use, FileState.NEEDED, since + MIN_KEPT_NANOS, null);
+      } else {
+        delete(use);
+      }
+      return;
+    }
+    // This job takes the place of the file's upload, if there was one.
+    change(
+        files
+            .sql("delete_use")
+            .with("job", SqlJobFiles.uploadsOf(use.getString("client")))
+            .with("digest", use.getBytes("digest"))
+            .with("role", Role.UPLOAD)
+            .with("since", since));
+    long freshUntil = use.getLong("fresh_since") + MIN_KEPT_NANOS;
+    if (use.getBoolean("is_spent")) {
+      delete(use);
+    } else if (use.getBytes("needed_by") != null) {
+      setState(use, FileState.NEEDED, now + MAX_UNREVIEWED_NANOS, use.getBytes("needed_by"));
+    } else if (freshUntil > now) {
+      setState(use, FileState.FRESH, freshUntil, use.getBytes("root"));
+    } else {
+      setState(use, evictableState(use), null, use.getBytes("root"));
+    }
+  }
+
+  private static FileState evictableState(ResultSet use) throws SQLException {
+    boolean isOwnPayload =
+        roleOf(use) == Role.PAYLOAD && Arrays.equals(use.getBytes("job"), use.getBytes("root"));
+    if (isOwnPayload && !use.getBoolean("is_dead")) {
+      return FileState.SPENT_PAYLOAD;
+    }
+    if (use.getInt("released") == 1) {
+      return FileState.RELEASED;
+    }
+    return isOwnPayload ? FileState.DEAD_PAYLOAD : FileState.RESULT;
+  }
+
+  private static Role roleOf(ResultSet use) throws SQLException {
+    return Role.valueOf(use.getString("role"));
+  }
+
+  private void setState(
+      ResultSet use, FileState state, @Nullable Long reviewAt, byte @Nullable [] dependsOn)
+      throws SQLException {
+    touched.add(FileKey.of(use));
+    change(
+        files
+            .sql("set_state")
+            .with("state", state.column())
+            .with("review_at", reviewAt)
+            .with("depends_on", dependsOn)
+            .with("job", use.getBytes("job"))
+            .with("digest", use.getBytes("digest"))
+            .with("role", use.getString("role")));
+  }
+
+  private void delete(ResultSet use) throws SQLException {
+    touched.add(FileKey.of(use));
+    change(
+        files
+            .sql("delete_use")
+            .with("job", use.getBytes("job"))
+            .with("digest", use.getBytes("digest"))
+            .with("role", use.getString("role"))
+            .with("since", use.getLong("since")));
+  }
+
+  // Accounts
+
+  /** Brings the rows of the touched files and their accounts in line with their uses. */
+  private void recount() throws SQLException {
+    send();
+    if (touched.isEmpty()) {
+      return;
+    }
+    Map<FileKey, CountedFile> before = readTouched("counted_file");
+    Map<FileKey, CountedFile> after = readTouched("highest_use");
+    List<Digest> unused = new ArrayList<>();
+    for (FileKey key : touched) {
+      CountedFile file = after.get(key);
+      if (file == null) {
+        change(files.sql("delete_file").with("digest", key.digest()).with("client", key.client()));
+        unused.add(key.digest());
+      } else if (!file.equals(before.get(key))) {
+        change(
+            files
+                .sql("put_file")
+                .with("digest", key.digest())
+                .with("client", key.client())
+                .with("state", file.state().column())
+                .with("since", file.since())
+                .with("size", file.size()));
+      }
+    }
+    Map<Map.Entry<String, FileState>, Long> growth = new HashMap<>();
+    before.forEach(
+        (key, it) -> growth.merge(Map.entry(key.client(), it.state()), -it.size(), Long::sum));
+    after.forEach(
+        (key, it) -> growth.merge(Map.entry(key.client(), it.state()), it.size(), Long::sum));
+    growth.forEach(
+        (account, bytes) -> {
+          change(
+              files
+                  .sql("add_to_account")
+                  .with("client", account.getKey())
+                  .with("state", account.getValue().column())
+                  .with("bytes", bytes));
+          change(
+              files
+                  .sql("delete_empty_account")
+                  .with("client", account.getKey())
+                  .with("state", account.getValue().column()));
+        });
+    send();
+    database.blobs().mayBeUnused(batch, unused);
+  }
+
+  private Map<FileKey, CountedFile> readTouched(String query) throws SQLException {
+    List<Sql> keys = new ArrayList<>();
+    touched.forEach(
+        it -> keys.add(files.sql(query).with("digest", it.digest()).with("client", it.client())));
+    return batch.queryAll(keys, CountedFile::of).stream()
+        .collect(Collectors.toMap(CountedFile::key, it -> it));
+  }
+
+  // Eviction
+
+  /**
+   * Evicts one portion of the files in these states, unless they have no more than the target. It
+   * reads the accounts itself, so two requesters never both evict for the same surplus.
+   *
+   * @param target the target size in bytes
+   * @param maxFileSize the size above which a file is evicted first, so that it does not displace
+   *     others
+   */
+  List<Eviction> evict(Set<FileState> states, long target, long maxFileSize) throws SQLException {
+    FileAccounts accounts =
+        new FileAccounts(batch.query(files.sql("accounts"), FileAccounts.Account::of));
+    long surplus = accounts.bytes(states) - target;
+    if (surplus <= 0) {
+      return List.of();
+    }
+    FileAccounts.Account loser = accounts.nextToLose(states);
+    List<CountedFile> candidates = new ArrayList<>();
+    for (FileState state : EnumSet.copyOf(states)) {
+      candidates.addAll(
+          batch.query(
+              files
+                  .sql("oversized_file")
+                  .with("state", state.column())
+                  .with("max_size", maxFileSize),
+              CountedFile::of));
+    }
+    if (candidates.isEmpty()) {
+      candidates =
+          batch.query(
+              files
+                  .sql("next_to_evict")
+                  .with("state", loser.state().column())
+                  .with("client", loser.client())
+                  .with("limit", EVICTIONS),
+              CountedFile::of);
+    }
+    // An account loses only a part of its bytes at a time, since another may be nearly as large.
+    List<Eviction> evicted = evict(candidates, Math.min(surplus, loser.bytes() / 16));
+    recount();
+    return evicted;
+  }
+
+  private List<Eviction> evict(List<CountedFile> candidates, long bytes) throws SQLException {
+    List<Eviction> evicted = new ArrayList<>();
+    long bytesLeft = bytes;
+    int rowsLeft = PORTION;
+    for (Iterator<CountedFile> each = candidates.iterator();
+        each.hasNext() && bytesLeft > 0 && rowsLeft > 0; ) {
+      CountedFile file = each.next();
+      Digest digest = file.key().digest();
+      Set<JobId> roots = new LinkedHashSet<>();
+      Set<JobId> incomplete = new HashSet<>();
+      rowsLeft -=
+          forEach(
+              files
+                  .sql("evictable_uses")
+                  .with("fresh_after", now - MIN_KEPT_NANOS)
+                  .with("digest", digest)
+                  .with("client", file.key().client())
+                  .with("limit", rowsLeft),
+              use -> {
+                roots.add(Columns.job(use, "root"));
+                incomplete.add(Columns.job(use, "reused_by"));
+                delete(use);
+              });
+      batch.execute(files.sql("forbid_reuse").with("jobs", incomplete));
+      send();
+      // If a use is left because it is needed, its review takes the file out of the candidates.
+      if (forEach(
+                  files
+                      .sql("any_use_of_file")
+                      .with("digest", digest)
+                      .with("client", file.key().client()),
+                  this::review)
+              == 0
+          && !roots.isEmpty()) {
+        evicted.add(new Eviction(file.state(), file.size(), roots));
+      }
+      touched.add(file.key());
+      bytesLeft -= file.size();
+    }
+    return evicted;
+  }
+
+  // Statements
+
+  /** Passes each row of a query to a reader, and returns their number. */
+  private int forEach(Sql query, RowCallbackHandler reader) throws SQLException {
+    RowMapper<Boolean> mapper =
+        (row, _) -> {
+          reader.processRow(row);
+          return true;
+        };
+    return batch.query(query, mapper).size();
+  }
+
+  private void change(Sql row) {
+    changes.computeIfAbsent(row.text(), _ -> new ArrayList<>()).add(row);
+  }
+
+  private void send() throws SQLException {
+    for (List<Sql> rows : changes.values()) {
+      batch.executeAll(rows);
+    }
+    changes.clear();
+  }
+}

@@ -1,0 +1,520 @@
+package io.grapevine.storage.maintenance;
+
+import io.grapevine.coordination.loop.PeriodicTask;
+import io.grapevine.coordination.queue.StoredQueue;
+import io.grapevine.coordination.queue.StoredQueue.Size;
+import io.grapevine.files.DiskRoom;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobStatus;
+import io.grapevine.job.Outcome;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.storage.JobStoreConfig;
+import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.Dialect;
+import io.grapevine.storage.sql.GroupWriter;
+import io.grapevine.storage.sql.Sql;
+import io.grapevine.storage.sql.StoreFailures;
+import io.grapevine.storage.sql.Write;
+import io.grapevine.storage.sql.WriteBatch;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
+import org.springframework.jdbc.core.RowMapper;
+
+/**
+ * Deletes finished jobs that are too old or too many, a few in each transaction, so that other
+ * writes do not wait long. Requesters that share a database each apply their own limits to all
+ * jobs.
+ *
+ * <p>Successes and dead jobs have separate limits, because people look for the dead ones, and a
+ * stream of successes must not push those out. Above a limit, the oldest jobs of the largest
+ * <em>account</em> go first, which is one client's jobs with one outcome. So one client cannot push
+ * out the results of the others, nor can many cancellations push out a few failures.
+ *
+ * <p>Only the bytes in rows count here, so no file pushes out a job; see {@link FileRetention}.
+ * Before any success is deleted for its size, the large payloads of successes are dropped, since a
+ * client comes back for the result. They are also dropped when SQLite's disk nears its reserve. A
+ * success that its client has released is then deleted as a whole.
+ *
+ * <p>A tree counts as one job with the size of all, and the children follow when its root is
+ * deleted. A job stays as long as its callback is pending, and until the jobs that wait for it have
+ * been updated. An idempotency key stays for a day, even if its job does not.
+ *
+ * <p>Counting reads a whole index, so a large store is counted only after it has grown by a
+ * hundredth. The cost thus follows what has changed, and the limits may be exceeded by that much.
+ */
+public final class Retention implements AutoCloseable {
+
+  private static final Duration INTERVAL = Duration.ofSeconds(30);
+
+  /** A temporary store is cleaned more often, since its file may be in memory, on a tmpfs. */
+  private static final Duration TEMPORARY_INTERVAL = Duration.ofSeconds(2);
+
+  private static final Duration WRITE_LIMIT = Duration.ofSeconds(60);
+
+  /**
+   * The minimum retention of a large tree. Its rows may exceed the whole byte limit, and its client
+   * still needs time to read them.
+   */
+  private static final Duration MIN_LARGE_KEPT = Duration.ofMinutes(10);
+
+  /** The rows that one statement counts. */
+  private static final int ROWS_PER_COUNT = 50_000;
+
+  /**
+   * A large store is counted again once it has grown by one part in so many, or after {@link
+   * #MAX_COUNT_AGE}.
+   */
+  private static final int GROWTH_PARTS = 100;
+
+  private static final Duration MAX_COUNT_AGE = Duration.ofHours(1);
+
+  private static final Duration KEYS_KEPT = Duration.ofHours(24);
+
+  /** How long keys are kept even if their client has more than {@link StoredQueue#MAX_KEYS}. */
+  private static final Duration MIN_KEYS_KEPT = Duration.ofHours(1);
+
+  private static final int KEYS_PER_WRITE = 1_000;
+  private static final Size EVERYTHING = new Size(Long.MAX_VALUE, Long.MAX_VALUE);
+
+  /** Jobs that are deleted in one transaction. */
+  private static final int JOBS_PER_WRITE = 250;
+
+  /** The bytes of payloads that are dropped in one transaction. */
+  private static final long BYTES_PER_WRITE = 8 << 20;
+
+  /** The number of free pages that the SQLite file keeps for new jobs instead of shrinking. */
+  private static final int FREE_PAGES_KEPT = 2_500;
+
+  private static final int PAGES_PER_WRITE = 500;
+
+  private final Database database;
+  private final JobRows tables;
+  private final QueueCounts counts;
+
+  private final JobStoreConfig config;
+  private final InstantSource clock;
+  private final Consumer<JobId> listener;
+  private final PeriodicTask task;
+
+  /** About the bytes in the rows of the jobs that have ended here since the latest count. */
+  private final LongAdder grownBytes = new LongAdder();
+
+  // These fields describe the latest count, and are guarded by this.
+  private List<Account> counted = List.of();
+  private long countedRows;
+  private long changesAtCount;
+  private Instant countedAt = Instant.EPOCH;
+
+  /**
+   * @param listener a callback that is called for each deleted job
+   */
+  public Retention(
+      Database database,
+      JobRows tables,
+      QueueCounts counts,
+      JobStoreConfig config,
+      InstantSource clock,
+      Consumer<JobId> listener) {
+    this.database = database;
+
+    this.tables = tables;
+    this.counts = counts;
+    this.config = config;
+    this.clock = clock;
+    this.listener = listener;
+    this.task =
+        PeriodicTask.every(
+            database.isDurable() ? INTERVAL : TEMPORARY_INTERVAL,
+            "store-retention",
+            () -> StoreFailures.run(this::apply));
+  }
+
+  public void start() {
+    task.start();
+  }
+
+  /** Deletes the jobs above the limits now. */
+  public synchronized void apply() {
+    if (!isCountDue()) {
+      counted.forEach(this::deleteOld);
+      shrinkFile();
+      return;
+    }
+    deleteReleased();
+    List<Account> accounts = count();
+    accounts.forEach(this::deleteOld);
+    List<Account> successes =
+        accounts.stream().filter(account -> !account.outcome.isDead()).toList();
+    dropPayloads(successes);
+    deleteSurplus(successes);
+    deleteSurplus(accounts.stream().filter(account -> account.outcome.isDead()).toList());
+    Map<String, Long> keys = counts.countKeys();
+    countedRows += keys.values().stream().mapToLong(Long::longValue).sum();
+    keys.forEach(this::deleteOldKeys);
+    shrinkFile();
+    countedAt = clock.instant();
+  }
+
+  /** Notes that a job has ended at this requester. Never waits. */
+  public void noteGrowth(Job job) {
+    long result =
+        Optional.ofNullable(job.outcome())
+            .map(Outcome::receipt)
+            .map(it -> it.usage().resultSize())
+            .orElse(0L);
+    grownBytes.add(job.spec().payload().inlineSize() + Math.min(result, Bytes.MAX_PIECE));
+  }
+
+  private boolean isCountDue() {
+    long changes = counts.changes() - changesAtCount;
+    Duration age = Duration.between(countedAt, clock.instant()).abs();
+    // A job that has ended since the count may belong to an account that the count does not know.
+    boolean mayHaveExpired =
+        changes > 0
+            && (age.compareTo(config.keptFor()) > 0 || age.compareTo(config.deadKeptFor()) > 0);
+    return countedRows <= QueueCounts.FEW_ROWS
+        || changes > countedRows / GROWTH_PARTS
+        || grownBytes.sum() > config.maxKeptBytes() / GROWTH_PARTS
+        || isDiskShort()
+        || mayHaveExpired
+        || age.compareTo(MAX_COUNT_AGE) > 0;
+  }
+
+  /** The bytes of a client's large jobs that have just finished, and cannot be deleted yet. */
+  public long bytesSparedFor(String client) {
+    return database
+        .query(
+            tables
+                .sql("spared_bytes")
+                .with("client", client)
+                .with("spared_since", sparedSince())
+                .with("max_small_size", Bytes.MAX_ARRAY),
+            (row, _) -> row.getLong(1))
+        .single();
+  }
+
+  private long sparedSince() {
+    return Columns.nanos(clock.instant().minus(MIN_LARGE_KEPT));
+  }
+
+  private void deleteOld(Account account) {
+    long before =
+        Columns.nanos(
+            clock
+                .instant()
+                .minus(account.outcome.isDead() ? config.deadKeptFor() : config.keptFor()));
+    boolean mayHaveMore = account.oldest < before;
+    while (mayHaveMore && !task.isClosed()) {
+      mayHaveMore = deleteOldest(account, Long.MAX_VALUE, before, EVERYTHING).jobs() > 0;
+    }
+  }
+
+  private void deleteReleased() {
+    Sql oldest = tables.sql("oldest_released").with("limit", JOBS_PER_WRITE);
+    boolean mayHaveMore = true;
+    while (mayHaveMore && isDiskShort() && !task.isClosed()) {
+      mayHaveMore = delete(finished(oldest)).jobs() == JOBS_PER_WRITE;
+    }
+  }
+
+  private boolean isDiskShort() {
+    DiskRoom disk = database.room();
+    return disk.forNewJobs() < disk.reserve();
+  }
+
+  private void dropPayloads(List<Account> successes) {
+    DiskRoom disk = database.room();
+    long shortage = disk.reserve() - disk.forNewJobs();
+    long surplus =
+        successes.stream().mapToLong(it -> it.size.bytes()).sum() - config.maxKeptBytes();
+    long sparedSince = shortage > 0 ? Long.MAX_VALUE : sparedSince();
+    Map<String, Long> freed = new HashMap<>();
+    long left = successes.isEmpty() ? 0 : Math.max(shortage, surplus);
+    while (left > 0 && !task.isClosed()) {
+      long portion = Math.min(left, BYTES_PER_WRITE);
+      List<Payload> dropped = call(batch -> dropOldest(batch, portion, sparedSince));
+      dropped.forEach(it -> freed.merge(it.client(), it.bytes(), Long::sum));
+      left = dropped.isEmpty() ? 0 : left - dropped.stream().mapToLong(Payload::bytes).sum();
+    }
+    successes.forEach(
+        it -> it.size = it.size.minus(new Size(0, freed.getOrDefault(it.client, 0L))));
+  }
+
+  /** Drops the oldest payloads that make up so many bytes, and returns them. */
+  private List<Payload> dropOldest(WriteBatch batch, long bytes, long sparedSince)
+      throws SQLException {
+    List<Payload> oldest =
+        batch.query(
+            tables
+                .sql("next_payloads")
+                .with("max_small_size", Bytes.MAX_ARRAY)
+                .with("spared_since", sparedSince)
+                .with("limit", JOBS_PER_WRITE),
+            (row, _) ->
+                new Payload(
+                    Columns.job(row, "id"), row.getString("client"), row.getLong("payload_size")));
+    int count = 0;
+    for (long sum = 0; sum < bytes && count < oldest.size(); count++) {
+      sum += oldest.get(count).bytes();
+    }
+    List<JobId> ids = oldest.stream().limit(count).map(Payload::job).toList();
+    batch.execute(tables.sql("drop_payloads").with("payload", new byte[0]).with("jobs", ids));
+    batch.execute(tables.sql("discount_payloads").with("ids", ids));
+    return oldest.subList(0, count);
+  }
+
+  private void deleteSurplus(List<Account> group) {
+    List<Account> accounts = new ArrayList<>(group);
+    Size kept = accounts.stream().map(account -> account.size).reduce(Size.ZERO, Size::plus);
+    while ((kept.jobs() > config.maxKept() || kept.bytes() > config.maxKeptBytes())
+        && !accounts.isEmpty()
+        && !task.isClosed()) {
+      ToLongFunction<Size> measure = kept.jobs() > config.maxKept() ? Size::jobs : Size::bytes;
+      Account account =
+          Collections.max(accounts, Comparator.comparingLong(one -> measure.applyAsLong(one.size)));
+      // An account loses only a part of its bytes at a time, since another may be nearly as large.
+      Size surplus =
+          new Size(
+              kept.jobs() - config.maxKept(),
+              Math.min(kept.bytes() - config.maxKeptBytes(), account.size.bytes() / 8));
+      Size deleted = deleteOldest(account, sparedSince(), Long.MAX_VALUE, surplus);
+      kept = kept.minus(deleted);
+      if (account.outcome.isDead() && account.outcome != JobStatus.CANCELLED) {
+        counts.deletedEarly(deleted.jobs());
+      }
+      if (deleted.jobs() == 0) {
+        accounts.remove(account);
+      }
+    }
+  }
+
+  /** Deletes the keys that a client with so many of them cannot keep. */
+  public void deleteOldKeys(String client, long keys) {
+    long left = keys - deleteKeys(client, KEYS_KEPT, keys);
+    var _ = deleteKeys(client, MIN_KEYS_KEPT, left - StoredQueue.MAX_KEYS);
+  }
+
+  /** Deletes up to so many of the oldest keys whose jobs are gone, and returns their number. */
+  private long deleteKeys(String client, Duration minAge, long wanted) {
+    Instant before = clock.instant().minus(minAge);
+    Sql any = tables.sql("has_old_keys").with("client", client).with("before", before);
+    long deleted = 0;
+    while (deleted < wanted
+        && !task.isClosed()
+        && !database.query(any, (_, _) -> true).list().isEmpty()) {
+      long limit = Math.min(wanted - deleted, KEYS_PER_WRITE);
+      deleted +=
+          call(
+              batch ->
+                  batch.execute(
+                      tables
+                          .sql("delete_old_keys")
+                          .with("client", client)
+                          .with("before", before)
+                          .with("limit", limit)));
+    }
+    return deleted;
+  }
+
+  /**
+   * Sums up the accounts. Jobs that ended at the same instant as the last of a portion are missed,
+   * which only keeps a few more.
+   */
+  private List<Account> count() {
+    countedAt = Instant.EPOCH; // If this pass fails, the next one counts again.
+    countedRows = 0;
+    changesAtCount = counts.changes();
+    grownBytes.reset();
+    Map<List<String>, Account> accounts = new LinkedHashMap<>();
+    List<Sum> portion = List.of(new Sum("", "", 0, 0, Size.ZERO, 0));
+    for (long rows = ROWS_PER_COUNT; rows == ROWS_PER_COUNT; countedRows += rows) {
+      Sum last = portion.getLast();
+      portion =
+          database
+              .query(
+                  tables
+                      .sql("count_finished")
+                      .with("max_small_size", Bytes.MAX_ARRAY)
+                      .with("spared_since", sparedSince())
+                      .with("last_outcome", last.outcome())
+                      .with("last_client", last.client())
+                      .with("last_finished_at", last.latest())
+                      .with("limit", ROWS_PER_COUNT),
+                  Sum::of)
+              .list();
+      rows = portion.stream().mapToLong(Sum::rows).sum();
+      for (Sum sum : portion) {
+        if (sum.oldest() != Long.MAX_VALUE) {
+          Account account =
+              accounts.computeIfAbsent(
+                  List.of(sum.outcome(), sum.client()),
+                  _ ->
+                      new Account(
+                          sum.client(), JobStatus.valueOf(sum.outcome()), Size.ZERO, sum.oldest()));
+          account.size = account.size.plus(sum.size());
+        }
+      }
+    }
+    counted = List.copyOf(accounts.values());
+    return counted;
+  }
+
+  /**
+   * Deletes the jobs and batches of an account that finished first.
+   *
+   * @param sparedSince the finish time after which large jobs are exempt
+   * @param before the time before which a job must have finished to be deleted
+   * @param surplus the number of jobs and bytes to free; no more is deleted than that takes
+   */
+  private Size deleteOldest(Account account, long sparedSince, long before, Size surplus) {
+    List<Finished> oldest =
+        finished(
+            tables
+                .sql("oldest_finished")
+                .with("outcome", account.outcome)
+                .with("client", account.client)
+                .with("oldest", account.oldest)
+                .with("before", before)
+                .with("max_small_size", Bytes.MAX_ARRAY)
+                .with("spared_since", sparedSince)
+                .with("limit", JOBS_PER_WRITE));
+    List<Finished> jobs = covering(surplus, oldest);
+    if (jobs.isEmpty()) {
+      return Size.ZERO;
+    }
+    Size deleted = delete(jobs);
+    account.oldest = jobs.getLast().at();
+    account.size = account.size.minus(deleted);
+    return deleted;
+  }
+
+  /** The first jobs that make up a surplus. */
+  private static List<Finished> covering(Size surplus, List<Finished> jobs) {
+    long bytes = 0;
+    for (int count = 1; count <= jobs.size(); count++) {
+      Finished last = jobs.get(count - 1);
+      bytes += last.bytes();
+      if (count >= surplus.jobs() && bytes >= surplus.bytes()) {
+        return jobs.subList(0, count);
+      }
+    }
+    return jobs;
+  }
+
+  /**
+   * Only the planner settings of the writer keep PostgreSQL from sorting a whole account for each
+   * portion.
+   */
+  private List<Finished> finished(Sql query) {
+    RowMapper<Finished> mapper =
+        (row, _) ->
+            new Finished(
+                Columns.job(row, "id"), row.getLong("content_size"), row.getLong("finished_at"));
+    return call(batch -> batch.query(query, mapper));
+  }
+
+  /** Deletes jobs, except those whose rows are locked. */
+  private Size delete(List<Finished> jobs) {
+    List<JobId> ids = jobs.stream().map(Finished::id).toList();
+    Optional<List<JobId>> done = Optional.empty();
+    while (done.isEmpty() && !jobs.isEmpty() && !task.isClosed()) {
+      done = call(batch -> tables.tryDelete(batch, ids));
+    }
+    Set<JobId> gone = new LinkedHashSet<>(done.orElse(List.of()));
+    gone.forEach(listener);
+    return new Size(
+        gone.size(),
+        jobs.stream().filter(job -> gone.contains(job.id())).mapToLong(Finished::bytes).sum());
+  }
+
+  private void shrinkFile() {
+    if (database.dialect() != Dialect.SQLITE) {
+      return;
+    }
+    long before = Long.MAX_VALUE;
+    long free = freePages();
+    while (free > FREE_PAGES_KEPT && free < before && !task.isClosed()) {
+      write(
+          batch -> {
+            try (var statement = batch.connection().createStatement()) {
+              // This needs executeUpdate(), because execute() frees only one page.
+              statement.executeUpdate("PRAGMA incremental_vacuum(" + PAGES_PER_WRITE + ")");
+            }
+          });
+      before = free;
+      free = freePages();
+    }
+  }
+
+  private long freePages() {
+    return database
+        .query(database.sql("PRAGMA freelist_count"), (row, number) -> row.getLong(1))
+        .single();
+  }
+
+  private <T> T call(GroupWriter.Call<T> call) {
+    return StoreFailures.await(database.writer().call(call), WRITE_LIMIT);
+  }
+
+  private void write(Write write) {
+    StoreFailures.await(database.writer().submit(write), WRITE_LIMIT);
+  }
+
+  @Override
+  public void close() {
+    task.close();
+  }
+
+  /** What one portion has of an account. Without a root, {@code oldest} is the largest long. */
+  private record Sum(
+      String outcome, String client, long rows, long latest, Size size, long oldest) {
+    static Sum of(ResultSet row, int number) throws SQLException {
+      return new Sum(
+          row.getString("outcome"),
+          row.getString("client"),
+          row.getLong("row_count"),
+          row.getLong("latest"),
+          new Size(row.getLong("job_count"), row.getLong("bytes")),
+          row.getObject("oldest") == null ? Long.MAX_VALUE : row.getLong("oldest"));
+    }
+  }
+
+  private record Finished(JobId id, long bytes, long at) {}
+
+  private record Payload(JobId job, String client, long bytes) {}
+
+  /** The finished jobs of one client with one outcome. */
+  private static final class Account {
+    final String client;
+    final JobStatus outcome;
+    Size size;
+
+    /** No job that can be deleted finished earlier, so the next query need not read those again. */
+    long oldest;
+
+    Account(String client, JobStatus outcome, Size size, long oldest) {
+      this.client = client;
+      this.outcome = outcome;
+      this.size = size;
+      this.oldest = oldest;
+    }
+  }
+}

@@ -1,0 +1,4 @@
+package io.grapevine.storage.sql;
+
+/** Signals that an idempotency key is already in use. */
+public final class KeyTakenException extends RuntimeException {}

@@ -1,0 +1,151 @@
+-- The statements of SqlJobFiles and FileReview. The head of jobs/jobs.sql explains the form of this file.
+
+-- name: insert_use
+INSERT INTO ${schema}.file_uses (job, digest, role, client, size, media_type, since)
+SELECT * FROM ${rows job bytea, digest bytea, role text, client text, size bigint, media_type text, since bigint}
+WHERE TRUE ON CONFLICT DO NOTHING
+
+-- name: share_result
+INSERT INTO ${schema}.file_uses (job, digest, role, client, size, media_type, since)
+SELECT :to_job, digest, :role, client, size, media_type, since FROM ${schema}.file_uses WHERE job = :from_job AND role = 'RESULT'
+ON CONFLICT DO NOTHING
+
+-- name: note_changed_job
+INSERT INTO ${schema}.changed_jobs (job, nonce) SELECT * FROM ${rows job bytea, nonce bigint}
+
+-- name: note_files_of_jobs
+INSERT INTO ${schema}.changed_files (digest, client, nonce) SELECT digest, client, :nonce FROM ${schema}.file_uses
+WHERE job ${anyOf :jobs} ON CONFLICT DO NOTHING
+
+-- name: release_job
+UPDATE ${schema}.jobs SET released = 1 WHERE id = :id
+
+-- name: delete_result_uses
+DELETE FROM ${schema}.file_uses WHERE job = :job AND role = 'RESULT'
+
+-- name: delete_use
+-- A use that was made again since then stays.
+DELETE FROM ${schema}.file_uses WHERE job = :job AND digest = :digest AND role = :role AND since <= :since
+
+-- name: file_of_job
+SELECT size, media_type FROM ${schema}.file_uses WHERE job = :job AND digest = :digest AND media_type IS NOT NULL LIMIT 1
+
+-- name: kept_by_job
+SELECT digest FROM ${schema}.file_uses WHERE job = :job AND digest ${anyOf :digests}
+
+-- name: sizes_for_client
+SELECT given.job AS digest, (SELECT size FROM ${schema}.file_uses WHERE digest = given.job AND client = :client LIMIT 1) AS size
+FROM ${idTable :digests}
+
+-- Reviews --------------------------------------------------------------------------------------------------------------
+
+-- name: is_review_due
+SELECT (SELECT review_at FROM ${schema}.file_uses WHERE review_at <= :now ORDER BY review_at LIMIT 1) IS NOT NULL
+  OR (SELECT job FROM ${schema}.changed_jobs ORDER BY job LIMIT 1) IS NOT NULL
+  OR (SELECT digest FROM ${schema}.changed_files ORDER BY digest LIMIT 1) IS NOT NULL
+
+-- name: next_changed_jobs
+SELECT job, nonce FROM ${schema}.changed_jobs ORDER BY job LIMIT :limit
+
+-- name: delete_changed_job
+DELETE FROM ${schema}.changed_jobs WHERE job = :job AND nonce = :nonce
+
+-- name: next_changed_files
+SELECT digest, client, nonce FROM ${schema}.changed_files ORDER BY digest LIMIT :limit
+
+-- name: delete_changed_file
+DELETE FROM ${schema}.changed_files WHERE digest = :digest AND client = :client AND nonce = :nonce
+
+-- name: dependent_uses
+SELECT job, digest, role FROM ${schema}.file_uses WHERE depends_on ${anyOf :jobs} LIMIT :limit
+
+-- name: make_use_due
+UPDATE ${schema}.file_uses SET review_at = 0, depends_on = NULL WHERE job = :job AND digest = :digest AND role = :role
+
+-- name: parent_is_out_of_space
+(coalesce(above.out_of_space, 0) = 1 AND above.batch IS NULL)
+
+-- name: is_released
+-- The parts of a tree that has failed for lack of space count as released, so that the next tree can use that space.
+-- The first condition also covers a tree within a batch, which is still running then.
+coalesce(top.released, CASE WHEN ${parent_is_out_of_space} THEN 1
+  WHEN top.batch IS NULL AND (used.job <> top.id OR role = 'RESULT') THEN top.out_of_space END)
+
+-- name: uses
+-- Each use with the facts of its tree. The root is looked up, because a retry moves children to another tree.
+-- needed_by is the nearest job that still needs the file, and fresh_since is when its hour began, if it gets one.
+-- reused_by is the job that has to split again in a retry, once the file is gone.
+SELECT used.job AS job, digest, role, used.client AS client, since, top.id AS root,
+  CASE WHEN ${parent_is_out_of_space} THEN above.id ELSE top.id END AS reused_by,
+  top.outcome <> 'SUCCEEDED' AS is_dead, ${is_released} AS released,
+  own.outcome = 'SUCCEEDED' AND own.parent IS NOT NULL
+    AND (role = 'PAYLOAD' OR (above.outcome = 'SUCCEEDED' AND above.batch IS NULL)) AS is_spent,
+  CASE WHEN ${is_released} IS NULL AND (role = 'RESULT' OR top.outcome <> 'SUCCEEDED') THEN top.finished_at END AS fresh_since,
+  coalesce(
+    CASE WHEN own.outcome IS NULL THEN used.job WHEN above.outcome IS NULL THEN own.parent
+      WHEN top.outcome IS NULL AND NOT ${parent_is_out_of_space} THEN coalesce(top.id, used.job) END,
+    (SELECT id FROM ${schema}.jobs WHERE id = top.retried_by AND finished_at IS NULL),
+    (SELECT id FROM ${schema}.jobs WHERE role = 'RESULT' AND payload_from = top.id AND outcome IS NULL LIMIT 1),
+    (SELECT CASE WHEN next_attempt_at IS NOT NULL THEN job END FROM ${schema}.callbacks WHERE job = top.id)) AS needed_by
+FROM ${schema}.file_uses used
+LEFT JOIN ${schema}.jobs own ON own.id ${equals used.job}
+LEFT JOIN ${schema}.jobs above ON above.id ${equals own.parent}
+LEFT JOIN ${schema}.jobs top ON top.id ${equals CASE WHEN above.parent IS NULL THEN coalesce(own.parent, used.job) ELSE (
+  WITH RECURSIVE upward AS (
+    SELECT id, parent FROM ${schema}.jobs WHERE id = above.parent
+    UNION ALL SELECT parent, (SELECT parent FROM ${schema}.jobs WHERE id = upward.parent) FROM upward WHERE parent IS NOT NULL)
+  SELECT id FROM upward WHERE parent IS NULL) END}
+
+-- name: due_uses
+${uses} WHERE review_at <= :now ORDER BY review_at LIMIT :limit
+
+-- name: set_state
+UPDATE ${schema}.file_uses SET state = :state, review_at = :review_at, depends_on = :depends_on
+WHERE job = :job AND digest = :digest AND role = :role
+
+-- name: highest_use
+${forEach digest bytea, client text}
+SELECT digest, client, state, since, size FROM ${schema}.file_uses WHERE digest = given.digest AND client = given.client
+ORDER BY state DESC, since DESC LIMIT 1
+
+-- name: counted_file
+${forEach digest bytea, client text}
+SELECT digest, client, state, since, size FROM ${schema}.client_files WHERE digest = given.digest AND client = given.client LIMIT 1
+
+-- name: put_file
+INSERT INTO ${schema}.client_files (digest, client, state, since, size) VALUES (:digest, :client, :state, :since, :size)
+ON CONFLICT (digest, client) DO UPDATE SET state = excluded.state, since = excluded.since, size = excluded.size
+
+-- name: delete_file
+DELETE FROM ${schema}.client_files WHERE digest = :digest AND client = :client
+
+-- name: add_to_account
+INSERT INTO ${schema}.file_accounts (client, state, bytes) VALUES (:client, :state, :bytes)
+ON CONFLICT (client, state) DO UPDATE SET bytes = file_accounts.bytes + excluded.bytes
+
+-- name: delete_empty_account
+DELETE FROM ${schema}.file_accounts WHERE client = :client AND state = :state AND bytes = 0
+
+-- name: accounts
+SELECT client, state, bytes FROM ${schema}.file_accounts
+
+-- Eviction -------------------------------------------------------------------------------------------------------------
+
+-- name: oversized_file
+SELECT digest, client, state, since, size FROM ${schema}.client_files WHERE state = :state AND size > :max_size ORDER BY size DESC LIMIT 1
+
+-- name: next_to_evict
+SELECT digest, client, state, since, size FROM ${schema}.client_files WHERE state = :state AND client = :client ORDER BY since LIMIT :limit
+
+-- name: evictable_uses
+-- It does not trust the stored states, since a job may have come to need the file after their review.
+SELECT * FROM (SELECT *, CASE WHEN needed_by IS NOT NULL OR fresh_since > :fresh_after THEN 1 ELSE 0 END AS is_needed
+  FROM (${uses}) facts) each_use
+WHERE digest = :digest AND client = :client AND is_needed = 0 LIMIT :limit
+
+-- name: any_use_of_file
+${uses} WHERE digest = :digest AND used.client = :client LIMIT 1
+
+-- name: forbid_reuse
+-- The retry of a tree that has lost a file begins anew.
+UPDATE ${schema}.fan_outs SET reusable = 0 WHERE job ${anyOf :jobs} AND reusable = 1
