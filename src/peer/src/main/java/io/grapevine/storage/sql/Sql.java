@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.core.namedparam.EmptySqlParameterSource;
 import org.springframework.jdbc.core.namedparam.NamedParameterUtils;
@@ -27,6 +28,9 @@ import org.springframework.jdbc.core.namedparam.ParsedSql;
  */
 public final class Sql {
   private static final Object UNBOUND = new Object();
+
+  /** Lets tests notice a wrong parameter name even where a background task catches and retries. */
+  static volatile Consumer<RuntimeException> misuseListener = _ -> {};
 
   private final Parsed parsed;
 
@@ -77,7 +81,7 @@ public final class Sql {
     List<String> names = parsed.names();
     int first = names.indexOf(name);
     if (first < 0) {
-      throw new IllegalArgumentException("there is no parameter :" + name + " in " + this);
+      throw misuse(new IllegalArgumentException("there is no parameter :" + name + " in " + this));
     }
     Object column = toColumn(value);
     @Nullable Object[] bound = values.clone();
@@ -124,10 +128,16 @@ public final class Sql {
     List<@Nullable Object> all = Arrays.asList(values);
     int missing = all.indexOf(UNBOUND);
     if (missing >= 0) {
-      throw new IllegalStateException(
-          ":" + parsed.names().get(missing) + " has no value in " + this);
+      throw misuse(
+          new IllegalStateException(
+              ":" + parsed.names().get(missing) + " has no value in " + this));
     }
     return all;
+  }
+
+  private static RuntimeException misuse(RuntimeException failure) {
+    misuseListener.accept(failure);
+    return failure;
   }
 
   /** The first word of the statement as it was written, such as {@code INSERT}. */

@@ -7,23 +7,24 @@ import org.junit.jupiter.api.Test;
 
 class SqlTest {
   private final SqlParser parser = new SqlParser(Dialect.POSTGRESQL, "mine");
-  private final Sql sum = parser.parse("SELECT :a + :b + :a");
+  private final Sql sum = parser.parse("SELECT :a + :deliberate + :a");
 
   @Test
   void unknownNameIsRefused() {
-    assertThatThrownBy(() -> sum.with("c", 1)).hasMessageContaining("no parameter :c");
+    assertThatThrownBy(() -> sum.with("deliberately", 1))
+        .hasMessageContaining("no parameter :deliberately");
   }
 
   @Test
   void missingValueIsNotTakenFromAnEarlierUse() {
-    var _ = sum.with("b", 2);
+    var _ = sum.with("deliberate", 2);
 
-    assertThatThrownBy(sum.with("a", 1)::values).hasMessageContaining(":b has no value");
+    assertThatThrownBy(sum.with("a", 1)::values).hasMessageContaining(":deliberate has no value");
   }
 
   @Test
   void repeatedNameGetsItsValueEverywhere() {
-    assertThat(sum.with("b", null).with("a", 1).values()).containsExactly(1, null, 1);
+    assertThat(sum.with("deliberate", null).with("a", 1).values()).containsExactly(1, null, 1);
   }
 
   @Test
