@@ -56,7 +56,8 @@
     <maven-failsafe-plugin.version>${maven-surefire-plugin.version}</maven-failsafe-plugin.version>
     <!-- Tests measure the live heap, so a full collection must leave no garbage. The export lets them count virtual threads. -->
     <testJvm>${quickJvm} -XX:ReservedCodeCacheSize=200m -XX:SweeperThreshold=100 -XX:MarkSweepDeadRatio=0 -XX:MetaspaceSize=256m
-      --enable-native-access=ALL-UNNAMED --add-exports=java.base/jdk.internal.vm=ALL-UNNAMED</testJvm>
+      --enable-native-access=ALL-UNNAMED --add-exports=java.base/jdk.internal.vm=ALL-UNNAMED @{coverageAgent}</testJvm>
+    <coverageAgent/>
     <!-- The quick set, as expressions of JUnit tags: docs/develop/tests.md. The scripts in .ci override them for the other sets. -->
     <unitTests>quick | (!slow &amp; !nightly)</unitTests>
     <integrationTests>quick</integrationTests>
@@ -233,6 +234,23 @@
                 <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
               </compilerArgs>
             </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- Measures which main code the tests run. The phase verify writes the report to target/coverage. -->
+      <id>coverage</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId><artifactId>jacoco-maven-plugin</artifactId><version>0.8.16</version>
+            <executions>
+              <execution>
+                <goals><goal>prepare-agent</goal></goals>
+                <configuration><propertyName>coverageAgent</propertyName><includes><include>io.grapevine.*</include></includes></configuration>
+              </execution>
+            </executions>
           </plugin>
         </plugins>
       </build>

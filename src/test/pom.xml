@@ -65,6 +65,36 @@
 
   <profiles>
     <profile>
+      <id>coverage</id>
+      <!-- The report covers only direct dependencies. -->
+      <dependencies>
+        <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-libp2p</artifactId><version>${project.version}</version></dependency>
+        <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-protocol</artifactId><version>${project.version}</version></dependency>
+        <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-peer</artifactId><version>${project.version}</version></dependency>
+        <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-spring-boot-starter</artifactId><version>${project.version}</version></dependency>
+        <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-service</artifactId><version>${project.version}</version></dependency>
+        <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-cli</artifactId><version>${project.version}</version></dependency>
+        <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-llm</artifactId><version>${project.version}</version></dependency>
+        <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-scraper</artifactId><version>${project.version}</version></dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId><artifactId>jacoco-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>report</id><phase>verify</phase><goals><goal>report-aggregate</goal></goals>
+                <configuration>
+                  <outputDirectory>${root}/target/coverage</outputDirectory>
+                  <excludes><exclude>**/*Proto.class</exclude><exclude>**/*Proto$*</exclude></excludes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- Runs a main class of the tests: docs/develop/simulations.md, docs/develop/fuzzing.md -->
       <id>run-main</id>
       <properties>

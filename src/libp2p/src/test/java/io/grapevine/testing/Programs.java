@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNullElse;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -32,6 +33,10 @@ public final class Programs {
     command.addAll(List.of("-XX:+IgnoreUnrecognizedVMOptions", "-XX:+UseTransparentHugePages"));
     // Without these two, new classes and new code cause full collections.
     command.addAll(List.of("-XX:MetaspaceSize=192m", "-XX:SweeperThreshold=100"));
+    // The profile coverage also measures the JVMs that tests start.
+    ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+        .filter(it -> it.matches("-javaagent:.*jacoco.*"))
+        .forEach(command::add);
     command.addAll(List.of(arguments));
     return command;
   }
