@@ -29,7 +29,6 @@
     <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-service</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-cli</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-llm</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
-    <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-scraper</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
 
     <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.seleniumhq.selenium</groupId><artifactId>selenium-chrome-driver</artifactId><scope>test</scope></dependency>
@@ -86,7 +85,8 @@
                 <id>report</id><phase>verify</phase><goals><goal>report-aggregate</goal></goals>
                 <configuration>
                   <outputDirectory>${root}/target/coverage</outputDirectory>
-                  <excludes><exclude>**/*Proto.class</exclude><exclude>**/*Proto$*</exclude></excludes>
+                  <!-- Generated protobuf classes, and the libraries that the dashboard embeds. -->
+                  <excludes><exclude>io/grapevine/*/wire/**</exclude><exclude>**/*.jar</exclude></excludes>
                 </configuration>
               </execution>
             </executions>

@@ -139,7 +139,14 @@ class PackageArrows {
 
   @ArchTest
   static final ArchRule filesSeeJobAndWorker =
-      only("files", "job", "worker", "libp2p.peer", SPRING_UTILITIES, "org.slf4j");
+      only(
+          "files",
+          "job",
+          "worker",
+          "libp2p.peer",
+          "libp2p.identity",
+          SPRING_UTILITIES,
+          "org.slf4j");
 
   @ArchTest static final ArchRule ledgerSeesJob = only("ledger", "job", "libp2p.peer");
 
